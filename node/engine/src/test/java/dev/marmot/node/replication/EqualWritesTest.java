@@ -3,18 +3,19 @@ package dev.marmot.node.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.marmot.sqlite.CapturedChanges;
+import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
+import dev.marmot.sqlite.LoggedConflict;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** EQUAL reports each lost increment, but not each update that changes nothing. */
+/** Of whole rows, EQUAL reports each lost increment, but not each update that changes nothing. */
 class EqualWritesTest {
   private final List<Side> sides = new ArrayList<>();
 
@@ -23,6 +24,7 @@ class EqualWritesTest {
     for (int node = 1; node <= 3; node++) {
       sides.add(Side.open(directory, node, "CREATE TABLE t(id INTEGER PRIMARY KEY, v)"));
     }
+    Side.declare("overwrite t", sides);
     concurrently(1, "INSERT INTO t VALUES(1,10)");
   }
 
@@ -41,17 +43,20 @@ class EqualWritesTest {
     }
     for (int i = 0; i < nodes; i++) {
       for (Side side : sides) {
-        side.apply(sides.get(i), captured.get(i), UnaryOperator.identity());
+        side.apply(sides.get(i), captured.get(i));
       }
     }
   }
 
+  /** Of all nodes together, as they exchange them. */
   private void assertEqualEntries(int count) {
-    for (Side side : sides) {
-      assertThat(side.conflicts())
-          .hasSize(count)
-          .allMatch(logged -> logged.conflict().reason() == Reason.EQUAL);
-    }
+    List<Conflict> all =
+        sides.stream()
+            .flatMap(side -> side.conflicts().stream())
+            .map(LoggedConflict::conflict)
+            .toList();
+    assertThat(all).allMatch(it -> it.reason() == Reason.EQUAL);
+    assertThat(all.stream().map(Conflict::position).distinct()).hasSize(count);
   }
 
   @Test
@@ -82,7 +87,7 @@ class EqualWritesTest {
     concurrently(2, "UPDATE t SET v=v-1");
     CapturedChanges changes = late.capture();
 
-    sides.forEach(side -> side.apply(late, changes, UnaryOperator.identity()));
+    sides.forEach(side -> side.apply(late, changes));
 
     assertEqualEntries(2);
   }

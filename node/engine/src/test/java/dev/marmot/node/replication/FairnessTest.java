@@ -2,9 +2,9 @@ package dev.marmot.node.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import dev.marmot.node.replication.apply.ApplierOptions;
-import dev.marmot.node.replication.origin.OriginOptions;
+import dev.marmot.sqlite.CapturedChanges;
+import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -64,14 +64,13 @@ class FairnessTest {
 
   @Test
   void applicationWrites_whileChangeSetsAreAppliedBackToBack() throws Exception {
-    try (Side side = Side.open(directory, 1, SCHEMA);
+    ApplierOptions options =
+        new ApplierOptions(5 * ROWS, Duration.ofMillis(5), MOST_HOLD, Duration.ofMillis(50));
+    try (Side side = Side.open(directory, 1, StoreOptions.defaults("n1"), options, SCHEMA);
         ForeignNode other = ForeignNode.open(directory, SCHEMA)) {
-      ApplierOptions options =
-          new ApplierOptions(5 * ROWS, Duration.ofMillis(5), MOST_HOLD, Duration.ofMillis(50));
-      try (Replicator replicator =
-          new Replicator(1, side.store, new Epochs(), OriginOptions.DEFAULT, options)) {
-        Flood flood = new Flood(replicator, other);
-        replicator.start(flood.logs, () -> true);
+      try (Replicator replicator = side.replicator) {
+        Flood flood = new Flood(side, other);
+        side.start();
 
         // One after the other: they would keep each other waiting, too.
         Outcome patient = flood.during(writer("patient", BUSY_SECONDS, 3));
@@ -97,11 +96,11 @@ class FairnessTest {
     private final Replicator replicator;
     private final LocalLogs logs;
     private final ForeignNode other;
-    private final List<ByteString> changes;
+    private final List<CapturedChanges> changes;
 
-    Flood(Replicator replicator, ForeignNode other) throws SQLException {
-      this.replicator = replicator;
-      this.logs = new LocalLogs(replicator);
+    Flood(Side side, ForeignNode other) throws SQLException {
+      this.replicator = side.replicator;
+      this.logs = side.logs;
       this.other = other;
       this.changes = List.of(other.rows(FILL), other.rows(CHANGE_ALL), other.rows(CHANGE_ALL));
     }

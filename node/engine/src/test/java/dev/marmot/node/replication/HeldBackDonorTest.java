@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.marmot.node.replication.Donation.Purpose;
-import dev.marmot.node.replication.apply.ApplierOptions;
-import dev.marmot.node.replication.origin.OriginOptions;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -28,14 +26,12 @@ class HeldBackDonorTest {
 
   @TempDir private Path directory;
   private Side side;
-  private Replicator replicator;
 
   @BeforeEach
   void holdARowBack() throws SQLException {
     side = Side.open(directory, 1, "CREATE TABLE t(id INTEGER PRIMARY KEY, v)");
-    replicator =
-        new Replicator(1, side.store, new Epochs(), OriginOptions.DEFAULT, ApplierOptions.DEFAULT);
-    replicator.start(new LocalLogs(replicator), () -> true);
+
+    side.start();
     side.run("INSERT INTO t VALUES(1,'old'),(2,2)");
     rest(0);
     side.run("UPDATE t SET v=zeroblob(9000000) WHERE id=1", "INSERT INTO t VALUES(3,3)");
@@ -49,14 +45,13 @@ class HeldBackDonorTest {
 
   @AfterEach
   void close() throws SQLException {
-    assertThat(replicator.error()).isEmpty();
-    replicator.close();
+    assertThat(side.replicator.error()).isEmpty();
     side.close();
   }
 
   /** Ids and sizes in the snapshot, once it is complete. */
   private String snapshot(Purpose purpose) throws SQLException {
-    try (Donation donation = replicator.donate(purpose)) {
+    try (Donation donation = side.replicator.donate(purpose)) {
       await().atMost(SOON).until(donation::step);
       Path file = ((SqliteSnapshot) donation.seal()).path();
       try (Connection connection = DriverManager.getConnection("jdbc:sqlite:" + file);
@@ -70,7 +65,7 @@ class HeldBackDonorTest {
 
   @Test
   void snapshotForAnotherNode_isRefusedWithAReason_untilTheRowIsSent() throws SQLException {
-    assertThatThrownBy(() -> replicator.donate(Purpose.ANOTHER_NODE))
+    assertThatThrownBy(() -> side.replicator.donate(Purpose.ANOTHER_NODE))
         .isInstanceOf(IllegalStateException.class)
         .hasMessageStartingWith("cannot make a snapshot of this node: 1 of its rows are larger");
 

@@ -8,7 +8,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
-import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -32,8 +31,8 @@ class InsertedTwiceTest {
       var first = one.capture();
       var second = two.capture();
       for (Side side : List.of(one, two)) {
-        side.apply(one, first, UnaryOperator.identity());
-        side.apply(two, second, UnaryOperator.identity());
+        side.apply(one, first);
+        side.apply(two, second);
       }
 
       for (Side side : List.of(one, two)) {
@@ -46,8 +45,8 @@ class InsertedTwiceTest {
 
   /** The limits of the reason that docs/concepts/keys.md tells. */
   @Test
-  void replaceOverARow_countsAsInsert_unlessTriggersRecurse_andAMoveDoesNot() throws Exception {
-    assertThat(updatedThere("REPLACE INTO t VALUES(1,'here')")).isEqualTo(Reason.INSERTED_TWICE);
+  void replaceOverARow_isAnUpdate_andAChangedKeyIsNoInsert() throws Exception {
+    assertThat(updatedThere("REPLACE INTO t VALUES(1,'here')")).isEqualTo(Reason.OVERWRITTEN);
     assertThat(updatedThere("PRAGMA recursive_triggers=ON", "REPLACE INTO t VALUES(1,'here')"))
         .isEqualTo(Reason.OVERWRITTEN);
     assertThat(
@@ -74,8 +73,8 @@ class InsertedTwiceTest {
       two.run(here);
       var first = one.capture();
       var second = two.capture();
-      one.apply(one, first, UnaryOperator.identity());
-      one.apply(two, second, UnaryOperator.identity());
+      one.apply(one, first);
+      one.apply(two, second);
       assertThat(reasons(one)).hasSize(1);
       return reasons(one).get(0);
     }
@@ -92,8 +91,8 @@ class InsertedTwiceTest {
       var first = one.capture();
       var second = two.capture();
       for (Side side : List.of(one, two)) {
-        side.apply(one, first, UnaryOperator.identity());
-        side.apply(two, second, UnaryOperator.identity());
+        side.apply(one, first);
+        side.apply(two, second);
       }
 
       for (Side side : List.of(one, two)) {
@@ -111,14 +110,14 @@ class InsertedTwiceTest {
         Side three = Side.open(directory, 3, TABLE)) {
       one.run("INSERT INTO t VALUES(1,10)");
       var stock = one.capture();
-      List.of(one, two, three).forEach(side -> side.apply(one, stock, UnaryOperator.identity()));
+      List.of(one, two, three).forEach(side -> side.apply(one, stock));
       one.run("UPDATE t SET v=v-1");
       two.run("UPDATE t SET v=v-1");
       var first = one.capture();
       var second = two.capture();
       for (Side side : List.of(one, two, three)) {
-        side.apply(one, first, UnaryOperator.identity());
-        side.apply(two, second, UnaryOperator.identity());
+        side.apply(one, first);
+        side.apply(two, second);
       }
 
       for (Side side : List.of(one, two, three)) {
@@ -147,16 +146,13 @@ class InsertedTwiceTest {
       var first = one.capture();
       var second = two.capture();
       for (Side side : List.of(one, two)) {
-        side.apply(one, first, UnaryOperator.identity());
-        side.apply(two, second, UnaryOperator.identity());
+        side.apply(one, first);
+        side.apply(two, second);
       }
 
       for (Side side : List.of(one, two)) {
-        assertThat(side.conflicts())
-            .as("only what is lost")
-            .singleElement()
-            .satisfies(
-                logged -> assertThat(logged.conflict().losing().key().toString()).contains("2"));
+        assertThat(side.query("SELECT * FROM t")).isEqualTo("1|same|7 2|changed|7");
+        assertThat(side.conflicts()).isEmpty();
       }
     }
   }

@@ -10,7 +10,6 @@ import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
-import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -29,7 +28,7 @@ class KeepBothTest {
   }
 
   private static void order(Side origin, CapturedChanges changes, List<Side> sides) {
-    sides.forEach(side -> side.apply(origin, changes, UnaryOperator.identity()));
+    sides.forEach(side -> side.apply(origin, changes));
   }
 
   private static void assertSame(List<Side> sides, String query, String expected)
@@ -186,12 +185,12 @@ class KeepBothTest {
       two.run("INSERT INTO orders(id,customer) VALUES(1000000000,'in the way')");
       order(one, first, both);
       order(two, second, both);
+      order(two, two.capture(), both);
+
+      assertSame(both, "SELECT id,customer FROM orders", "1|Ann 1000000000|Bob");
       assertThat(two.conflicts())
           .extracting(logged -> logged.conflict().reason())
           .containsExactlyInAnyOrder(Reason.RENUMBERED, Reason.INSERTED_TWICE);
-
-      order(two, two.capture(), both);
-      assertSame(both, "SELECT id,customer FROM orders", "1|Ann 1000000000|Bob");
     }
   }
 

@@ -11,10 +11,12 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A node writes while it lags by more than the writer window: only real conflicts are logged. */
 class LaggingNodeTest {
@@ -47,7 +49,8 @@ class LaggingNodeTest {
   }
 
   /** Node 2 updates rows 1 to 3 unaware that node 1 updated row 2 and wrote much since. */
-  private List<CapturedChanges> lag(Side one, Side two) throws SQLException {
+  private List<CapturedChanges> lag(Side one, Side two, String rule) throws SQLException {
+    Side.declare(rule + " t", sides);
     one.run("INSERT INTO t VALUES(1,0),(2,0),(3,0)");
     one.publish(two);
     two.run("UPDATE t SET v='two'");
@@ -59,61 +62,67 @@ class LaggingNodeTest {
             "INSERT INTO t VALUES(13,0),(14,0),(15,0)")) {
       one.run(sql);
       missed.add(one.capture());
-      one.apply(one, missed.get(missed.size() - 1), UnaryOperator.identity());
+      one.apply(one, missed.get(missed.size() - 1));
     }
     return missed;
   }
 
-  @Test
-  void onlyTheRowThatBothWrote_isLogged_alsoAfterARestart() throws Exception {
+  @ParameterizedTest
+  @ValueSource(strings = {"merge", "overwrite"})
+  void onlyTheRowThatBothWrote_isLogged_alsoAfterARestart(String rule) throws Exception {
     Side one = open(1, WINDOW);
     Side two = open(2, WINDOW);
-    List<CapturedChanges> missed = lag(one, two);
+    List<CapturedChanges> missed = lag(one, two, rule);
     CapturedChanges late = two.capture();
     one.limitWindow(WINDOW);
 
-    missed.forEach(changes -> two.apply(one, changes, UnaryOperator.identity()));
-    sides.forEach(side -> side.apply(two, late, UnaryOperator.identity()));
+    missed.forEach(changes -> two.apply(one, changes));
+    sides.forEach(side -> side.apply(two, late));
 
-    assertThat(lost(one)).containsExactly("2 OVERWRITTEN 4").isEqualTo(lost(two));
+    assertThat(lost(one)).containsExactly("2 OVERWRITTEN 5").isEqualTo(lost(two));
   }
 
-  @Test
-  void nodeThatReturnsBySnapshot_causesOnlyTheRealConflict() throws Exception {
+  @ParameterizedTest
+  @ValueSource(strings = {"merge", "overwrite"})
+  void nodeThatReturnsBySnapshot_causesOnlyTheRealConflict(String rule) throws Exception {
     Side one = open(1, WINDOW);
     Side two = open(2, WINDOW);
-    assertThat(lag(one, two)).isNotEmpty();
+    assertThat(lag(one, two, rule)).isNotEmpty();
 
     two.install(one);
     two.publish(one);
 
-    assertThat(lost(one)).containsExactly("2 OVERWRITTEN 4").isEqualTo(lost(two));
+    assertThat(lost(one)).containsExactly("2 OVERWRITTEN 5").isEqualTo(lost(two));
   }
 
-  @Test
-  void historyThatDoesNotReachTheBase_logsEveryRow() throws Exception {
+  @ParameterizedTest
+  @CsvSource({"merge, 2", "overwrite, 1 2 3"})
+  void historyThatDoesNotReachTheBase_logsEveryWholeRow(String rule, String rows) throws Exception {
     Side one = open(1, WINDOW);
     Side two = open(2, WINDOW);
-    assertThat(lag(one, two)).isNotEmpty();
+    assertThat(lag(one, two, rule)).isNotEmpty();
     one.store.kept().keepWritersAfter(one.store.kept().writersFitAfter(60));
     for (int id = 20; id < 24; id++) {
       one.run("INSERT INTO t VALUES(%d,0)".formatted(id));
-      one.apply(one, one.capture(), UnaryOperator.identity());
+      one.apply(one, one.capture());
     }
-    assertThat(one.query("SELECT min(position) FROM __marmot_writers")).isEqualTo("2");
+    assertThat(one.query("SELECT min(position) FROM __marmot_writers")).isEqualTo("3");
 
-    one.apply(two, two.capture(), UnaryOperator.identity());
+    one.apply(two, two.capture());
 
-    assertThat(lost(one)).containsExactly("1 OVERWRITTEN 8", "2 OVERWRITTEN 8", "3 OVERWRITTEN 8");
+    assertThat(lost(one))
+        .isEqualTo(Stream.of(rows.split(" ", -1)).map(id -> id + " OVERWRITTEN 9").toList());
   }
 
   /** The oracle is a node whose window forgets nothing. */
-  @Test
-  void randomLags_logWhatAnUnlimitedWindowLogs() throws Exception {
+  @ParameterizedTest
+  @ValueSource(strings = {"merge", "overwrite"})
+  void randomLags_logWhatAnUnlimitedWindowLogs(String rule) throws Exception {
     Random random = new Random(11);
     List<Side> writers = List.of(open(1, WINDOW), open(2, WINDOW), open(3, WINDOW));
     Side limited = open(4, WINDOW);
     Side unlimited = open(5, Integer.MAX_VALUE);
+    Side.declare(rule + " t", sides);
     List<Ordered> order = new ArrayList<>();
     long[] sent = new long[writers.size()];
     for (int step = 0; step < 300; step++) {
@@ -121,7 +130,7 @@ class LaggingNodeTest {
       Side writer = writers.get(node);
       if (random.nextInt(2 + 6 * node) == 0) {
         order
-            .subList((int) writer.store.state().position() + 1, order.size())
+            .subList((int) writer.store.state().position(), order.size())
             .forEach(missed -> missed.applyTo(writer));
       }
       writer.run("REPLACE INTO t VALUES(%d,%d)".formatted(random.nextInt(40), step));
@@ -138,7 +147,7 @@ class LaggingNodeTest {
 
   private record Ordered(Side origin, CapturedChanges changes) {
     void applyTo(Side side) {
-      side.apply(origin, changes, UnaryOperator.identity());
+      side.apply(origin, changes);
     }
   }
 }

@@ -1,8 +1,6 @@
 package dev.marmot.node.replication;
 
-import com.google.protobuf.ByteString;
-import dev.marmot.node.replication.apply.ApplierOptions;
-import dev.marmot.node.replication.origin.OriginOptions;
+import dev.marmot.sqlite.CapturedChanges;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -62,23 +60,20 @@ final class LockWaits {
     schema.add(0, BULK);
     schema.add("CREATE TABLE app_write(id INTEGER PRIMARY KEY, body TEXT)");
     try (Side side = Side.open(directory, 1, schema.toArray(String[]::new));
-        ForeignNode other = ForeignNode.open(directory, BULK);
-        Replicator replicator =
-            new Replicator(
-                1, side.store, new Epochs(), OriginOptions.DEFAULT, ApplierOptions.DEFAULT)) {
-      List<ByteString> changes = new ArrayList<>();
+        ForeignNode other = ForeignNode.open(directory, BULK)) {
+      List<CapturedChanges> changes = new ArrayList<>();
       for (int i = 0; i < parts; i++) {
         changes.add(other.rows(FILL));
       }
-      LocalLogs logs = new LocalLogs(replicator);
-      replicator.start(logs, () -> true);
+      LocalLogs logs = side.logs;
+      side.start();
       Process application =
           new ProcessBuilder("python3", "-c", APPLICATION, directory.resolve("n1.db").toString())
               .redirectError(ProcessBuilder.Redirect.INHERIT)
               .start();
       long begin = System.nanoTime();
       changes.forEach(rows -> other.send(logs, rows));
-      while (replicator.counts().changeSets() < parts) {
+      while (side.replicator.counts().changeSets() < parts) {
         Thread.sleep(20); // nobody tells when a change set is applied
       }
       double seconds = (System.nanoTime() - begin) / 1e9;
@@ -91,7 +86,7 @@ final class LockWaits {
           name,
           waits,
           parts * PART_ROWS / seconds,
-          replicator.counts().longestMillis());
+          side.replicator.counts().longestMillis());
     }
   }
 }

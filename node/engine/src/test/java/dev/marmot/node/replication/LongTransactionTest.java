@@ -3,8 +3,6 @@ package dev.marmot.node.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.marmot.node.replication.apply.ApplierOptions;
-import dev.marmot.node.replication.origin.OriginOptions;
 import dev.marmot.sqlite.StagedReplica;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -28,15 +26,12 @@ class LongTransactionTest {
   @Test
   void transactionHeldForLong_delaysAndBreaksNothing() throws Exception {
     try (Side side = Side.open(directory, 1, TABLE);
-        ForeignNode other = ForeignNode.open(directory, TABLE);
-        Replicator replicator =
-            new Replicator(
-                1, side.store, new Epochs(), OriginOptions.DEFAULT, ApplierOptions.DEFAULT)) {
-      LocalLogs logs = new LocalLogs(replicator);
-      replicator.start(logs, () -> true);
+        ForeignNode other = ForeignNode.open(directory, TABLE)) {
+      LocalLogs logs = side.logs;
+      side.start();
       side.run("INSERT INTO t VALUES(1,'before')");
       await().atMost(SOON).until(() -> side.store.pendingChanges() == 0);
-      long position = replicator.reached(0).get();
+      long position = side.replicator.reached(0).get();
 
       // A new table makes everybody read the schema again when it appears.
       side.run(
@@ -47,7 +42,8 @@ class LongTransactionTest {
       await()
           .during(HOLD)
           .atMost(HOLD.plus(SOON))
-          .until(() -> replicator.error().isEmpty() && side.store.state().position() <= position);
+          .until(
+              () -> side.replicator.error().isEmpty() && side.store.state().position() <= position);
       try (StagedReplica copy = side.store.stage()) {
         assertThat(copy.store().state().position()).as("a snapshot meanwhile").isEqualTo(position);
       }
@@ -61,8 +57,8 @@ class LongTransactionTest {
                     .isEqualTo("1|before 2|mine 3|theirs again");
                 assertThat(side.store.pendingChanges()).isZero();
               });
-      assertThat(replicator.error()).isEmpty();
-      assertThat(replicator.appliedRows()).as("2, 3 twice, and the row of u").isEqualTo(5);
+      assertThat(side.replicator.error()).isEmpty();
+      assertThat(side.replicator.appliedRows()).as("2, 3 twice, and the row of u").isEqualTo(5);
       assertThat(side.conflicts()).isEmpty();
     }
   }

@@ -7,7 +7,6 @@ import dev.marmot.sqlite.Conflict.Reason;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
-import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -18,7 +17,7 @@ class MovedRowsTest {
   @TempDir Path directory;
 
   private static void order(Side origin, CapturedChanges changes, List<Side> sides) {
-    sides.forEach(side -> side.apply(origin, changes, UnaryOperator.identity()));
+    sides.forEach(side -> side.apply(origin, changes));
   }
 
   private static void assertSame(List<Side> sides, String query, String expected)
@@ -86,9 +85,8 @@ class MovedRowsTest {
     }
   }
 
-  /** It relies on the rowid, so the rules of declared keys hold. */
   @Test
-  void rowidThatTheApplicationGives_isAKey() throws SQLException {
+  void rowidThatTheApplicationGives_movesToo() throws SQLException {
     try (Side one = Side.open(directory, 1, TABLE);
         Side two = Side.open(directory, 2, TABLE)) {
       List<Side> both = List.of(one, two);
@@ -99,10 +97,8 @@ class MovedRowsTest {
       order(one, first, both);
       order(two, second, both);
 
-      assertSame(both, "SELECT rowid,v FROM t", "7|of two 8|another");
-      assertThat(one.conflicts())
-          .singleElement()
-          .satisfies(one1 -> assertThat(one1.conflict().reason()).isEqualTo(Reason.OVERWRITTEN));
+      assertSame(both, "SELECT rowid,v FROM t", "7|of one 8|another 1000000000|of two");
+      assertThat(one.conflicts()).isEmpty();
     }
   }
 
@@ -123,7 +119,7 @@ class MovedRowsTest {
       order(two, second, both);
 
       assertSame(both, "SELECT count(*) FROM t", "1201");
-      assertSame(both, "SELECT v FROM t WHERE u='both'", "2");
+      assertSame(both, "SELECT v FROM t WHERE u='both'", "1");
       for (Side side : both) {
         assertThat(side.conflicts())
             .extracting(logged -> logged.conflict().reason())

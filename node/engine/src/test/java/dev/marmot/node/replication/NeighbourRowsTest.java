@@ -48,16 +48,19 @@ class NeighbourRowsTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "CREATE TABLE t(id INTEGER PRIMARY KEY, v NOT NULL)",
-        "CREATE TABLE t(id INTEGER PRIMARY KEY, v NOT NULL ON CONFLICT IGNORE)"
+        "CREATE TABLE t(id INTEGER PRIMARY KEY, v INT) STRICT",
+        "CREATE TABLE t(id INTEGER PRIMARY KEY, v, w AS (json(v)) STORED)"
       })
   void rowThatIsRefused_isHeld_andThoseAroundItAreStored(String stricter) throws SQLException {
     try (Side one = Side.open(directory, 1, TABLE);
         Side two = Side.open(directory, 2, stricter)) {
-      one.run(hundred("nullif(i, 30)"));
+      one.run(hundred("iif(i = 30, 'no number', i)"));
       one.publish(two);
       assertThat(two.query("SELECT count(*), sum(v) FROM t")).isEqualTo("99|5020");
-      assertThat(two.heldReasons()).singleElement().asString().contains("NOT NULL");
+      assertThat(two.heldReasons())
+          .singleElement()
+          .asString()
+          .containsAnyOf("cannot store TEXT", "malformed JSON");
     }
   }
 

@@ -4,11 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.marmot.node.replication.apply.ApplierOptions;
-import dev.marmot.node.replication.origin.OriginOptions;
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.WriteYieldedException;
-import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.db.ApplicationTransactions;
 import dev.marmot.sqlite.keys.KeyOwner;
@@ -16,7 +13,6 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -47,10 +43,7 @@ final class OpenTransactionsTest {
 
   @BeforeEach
   void open() throws Exception {
-    StoreOptions options =
-        StoreOptions.defaults("n1")
-            .withSchema(new SchemaPace(Duration.ZERO))
-            .withKeysOf(new KeyOwner(1, Set.of(1, 2, 3)));
+    StoreOptions options = StoreOptions.defaults("n1").withKeysOf(new KeyOwner(1, Set.of(1, 2, 3)));
     side = Side.open(directory, 1, options, SCHEMA);
     shell =
         new ProcessBuilder("sqlite3", "-batch", directory.resolve("n1.db").toString())
@@ -71,11 +64,6 @@ final class OpenTransactionsTest {
     shell.getOutputStream().write((sql + ";\nSELECT 'done';\n").getBytes(UTF_8));
     shell.getOutputStream().flush();
     assertThat(output.readLine()).isEqualTo("done");
-  }
-
-  private Replicator replicator() {
-    return new Replicator(
-        1, side.store, new Epochs(), OriginOptions.DEFAULT, ApplierOptions.DEFAULT);
   }
 
   private static void await(BooleanSupplier condition) {
@@ -104,34 +92,30 @@ final class OpenTransactionsTest {
     settleSchema();
     side.store.reserveKeys(() -> {});
     inShell(READ);
-    try (Replicator replicator = replicator()) {
-      replicator.start(new LocalLogs(replicator), () -> true);
-      await(() -> !side.store.warnings().isEmpty() || side.store.schema().made() == 1);
-      assertThat(side.store.warnings())
-          .singleElement()
-          .asString()
-          .contains("[" + shell.pid() + "]");
-      inShell(WRITE);
-      await(() -> side.store.schema().made() == 1);
-    }
+
+    side.start();
+    await(() -> !side.store.warnings().isEmpty() || side.store.schema().made() == 1);
+    assertThat(side.store.warnings()).singleElement().asString().contains("[" + shell.pid() + "]");
+    inShell(WRITE);
+    await(() -> side.store.schema().made() == 1);
   }
 
   @Test
   void ownRows_areSettledAfterTheTransaction_butRowsOfOthersDoNotWait() throws Exception {
-    try (ForeignNode other = ForeignNode.open(directory, SCHEMA);
-        Replicator replicator = replicator()) {
-      LocalLogs logs = new LocalLogs(replicator);
-      replicator.start(logs, () -> true);
-      await(() -> side.store.state().minEpoch().containsKey(1));
+    try (ForeignNode other = ForeignNode.open(directory, SCHEMA)) {
+
+      side.start();
+      inShell("UPDATE t SET n=-1"); // a cluster's first change set is written at once
+      await(() -> side.store.state().lastOf(1).maxSeq() > 0);
       inShell("UPDATE t SET n=1; " + READ);
-      long own = replicator.flush().toCompletableFuture().join();
+      long own = side.replicator.flush().toCompletableFuture().join();
       Thread.sleep(2_200); // own rows are settled within two seconds of the last commit
       inShell(WRITE);
       await(() -> side.store.state().position() > own);
 
       var rows = other.rows("INSERT INTO t VALUES(9,9)");
       inShell(READ);
-      other.send(logs, rows);
+      other.send(side.logs, rows);
       await(() -> side.store.state().lastOf(2).maxSeq() > 0);
     }
   }

@@ -2,8 +2,6 @@ package dev.marmot.node.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.marmot.node.replication.apply.ApplierOptions;
-import dev.marmot.node.replication.origin.OriginOptions;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.keys.KeyOwner;
 import java.nio.file.Path;
@@ -20,19 +18,16 @@ class OwnKeysTest {
       throws Exception {
     StoreOptions options = StoreOptions.defaults("n1").withKeysOf(new KeyOwner(1, Set.of(1, 2, 3)));
     try (Side side =
-            Side.open(
-                directory,
-                1,
-                options,
-                "PRAGMA busy_timeout=20000",
-                "CREATE TABLE t(id INTEGER PRIMARY KEY AUTOINCREMENT)");
-        Replicator replicator =
-            new Replicator(
-                1, side.store, new Epochs(), OriginOptions.DEFAULT, ApplierOptions.DEFAULT)) {
-      LocalLogs logs = new LocalLogs(replicator);
-      replicator.start(logs, () -> true);
+        Side.open(
+            directory,
+            1,
+            options,
+            "PRAGMA busy_timeout=20000",
+            "CREATE TABLE t(id INTEGER PRIMARY KEY AUTOINCREMENT)")) {
+      LocalLogs logs = side.logs;
+      side.start();
       side.run("INSERT INTO t DEFAULT VALUES");
-      replicator.flush().toCompletableFuture().join();
+      side.replicator.flush().toCompletableFuture().join();
       logs.cutOff = true;
       for (int i = 0; i < 9; i++) {
         Thread.sleep(80); // the pace of the application, which is what is tested
@@ -54,11 +49,8 @@ class OwnKeysTest {
       try (Side side =
           Side.open(
               directory, node, options, "CREATE TABLE t(id INTEGER PRIMARY KEY AUTOINCREMENT)")) {
-        try (Replicator replicator =
-            new Replicator(
-                node, side.store, new Epochs(), OriginOptions.DEFAULT, ApplierOptions.DEFAULT)) {
-          replicator.start(new LocalLogs(replicator), () -> true);
-        }
+        side.start();
+        side.replicator.close();
         side.run("INSERT INTO t DEFAULT VALUES");
         next.add(Long.valueOf(side.query("SELECT id FROM t")));
       }

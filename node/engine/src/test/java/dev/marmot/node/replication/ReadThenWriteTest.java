@@ -3,8 +3,6 @@ package dev.marmot.node.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.marmot.node.replication.apply.ApplierOptions;
-import dev.marmot.node.replication.origin.OriginOptions;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -47,9 +45,8 @@ final class ReadThenWriteTest {
   @TempDir private Path directory;
 
   private Replicator start(Side side) {
-    Replicator replicator =
-        new Replicator(1, side.store, new Epochs(), OriginOptions.DEFAULT, ApplierOptions.DEFAULT);
-    replicator.start(new LocalLogs(replicator), () -> true);
+    side.start();
+    Replicator replicator = side.replicator;
     replicator.flush().toCompletableFuture().join();
     // A start writes its epoch to the file, and a flush does not wait for that.
     await().atMost(Duration.ofMinutes(1)).until(() -> side.store.state().minEpoch().containsKey(1));

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.marmot.sqlite.CapturedChanges;
 import java.nio.file.Path;
 import java.sql.SQLException;
-import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -29,8 +28,6 @@ class RefusedRowsTest {
       one.run("UPDATE t SET v='none either', u='d' WHERE id=1", "DELETE FROM t WHERE id=3");
       one.publish(two);
       assertThat(two.query("SELECT id,u FROM t")).as("what made room is back").isEqualTo("1|a");
-      assertThat(two.heldReasons()).hasSize(2);
-      assertThat(two.step()).isTrue();
       assertThat(two.heldReasons()).hasSize(2);
 
       two.run("DROP INDEX only_here");
@@ -69,8 +66,8 @@ class RefusedRowsTest {
       one.publish(two);
       assertThat(two.heldReasons()).isEmpty();
       CapturedChanges later = two.capture();
-      one.apply(two, later, UnaryOperator.identity());
-      two.apply(two, later, UnaryOperator.identity());
+      one.apply(two, later);
+      two.apply(two, later);
       assertThat(two.query("SELECT * FROM t")).isEqualTo("1|a|{}");
       assertThat(two.store.digests()).isEqualTo(one.store.digests());
     }

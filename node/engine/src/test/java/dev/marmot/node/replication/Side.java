@@ -2,25 +2,35 @@ package dev.marmot.node.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import com.google.protobuf.ByteString;
+import dev.marmot.node.mirror.MirrorFiles;
+import dev.marmot.node.mirror.MirrorKeeper;
+import dev.marmot.node.mirror.MirrorUses;
 import dev.marmot.node.replication.apply.Applier;
 import dev.marmot.node.replication.apply.ApplierOptions;
 import dev.marmot.node.replication.apply.HeldRetry;
-import dev.marmot.node.replication.apply.RowRules;
-import dev.marmot.node.replication.apply.WriterWindow;
-import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.node.replication.order.ChangeSetId;
-import dev.marmot.node.replication.order.ChunkIndex;
+import dev.marmot.node.replication.order.EntryBuilder;
+import dev.marmot.node.replication.order.Outlines;
 import dev.marmot.node.replication.order.ProtocolRules;
+import dev.marmot.node.replication.origin.Cutter;
 import dev.marmot.node.replication.origin.OriginOptions;
-import dev.marmot.raft.OrderedLogs.Listener;
-import dev.marmot.sqlite.ApplyTransaction;
+import dev.marmot.proto.v1.Epoch;
+import dev.marmot.proto.v1.Fence;
+import dev.marmot.proto.v1.OrderItem;
+import dev.marmot.proto.v1.Record;
+import dev.marmot.raft.LogId;
 import dev.marmot.sqlite.CaptureLimits;
 import dev.marmot.sqlite.CapturedChanges;
 import dev.marmot.sqlite.LoggedConflict;
+import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
-import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.StagedReplica;
+import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.patch.MergePolicy;
+import dev.marmot.sqlite.patch.PolicyRule;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.nio.file.Path;
@@ -29,26 +39,48 @@ import java.sql.DriverManager;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.UnaryOperator;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 
-/** One node: an application, the store, the rules. Confined to the test's thread. */
+/**
+ * One node of a new cluster: an application, its file, a mirror and logs in memory. Either the test
+ * orders and applies each change set itself, or it calls {@link #start}. Confined to the test's
+ * thread.
+ */
 public final class Side implements AutoCloseable {
   public static final CaptureLimits ALL = new CaptureLimits(1_000, 1 << 20);
 
+  private static final int MAX_ROWS = 1_000;
+
+  /** Each change set fits its record. */
+  private static final int MAX_BYTES = 64 << 20;
+
+  public final SqliteReplicaStore store;
+  public final Replicator replicator;
+  public final LocalLogs logs;
   private final int node;
   private final Connection application;
-  public final SqliteReplicaStore store;
-  public final HeldRetry retry;
-  private WriterWindow window = new WriterWindow(Integer.MAX_VALUE, List.of(), 0);
-  private int windowKeys = Integer.MAX_VALUE;
+  private final MirrorFiles files;
+  private ProtocolRules rules = rules(ProtocolRules.ALL.windowKeys());
+  private MirrorKeeper mirror;
+  private Applier applier;
 
-  Side(int node, Connection application, SqliteReplicaStore store) {
+  private Side(
+      int node, Path file, Connection application, StoreOptions options, ApplierOptions applying) {
     this.node = node;
     this.application = application;
-    this.store = store;
-    this.retry = new HeldRetry(store, () -> {});
+    MergePolicy.MERGE.saveAsFirst(file);
+    store = SqliteReplicaStore.open(file, options.withSchema(new SchemaPace(Duration.ZERO)));
+    replicator = new Replicator(node, store, new Epochs(), OriginOptions.DEFAULT, applying);
+    logs = new LocalLogs(replicator);
+    files = MirrorFiles.of(Path.of(file + ".mirror"), "", file, store);
+    mirror = openMirror();
+    applier = newApplier();
+    mirror.prepare();
+    store.beginSending();
   }
 
   /** Makes the file with the schema and opens it. */
@@ -59,23 +91,45 @@ public final class Side implements AutoCloseable {
   /** The same with other options. */
   static Side open(Path directory, int node, StoreOptions options, String... schema)
       throws SQLException {
-    Path file = directory.resolve("n" + node + ".db");
-    Connection application = DriverManager.getConnection("jdbc:sqlite:" + file);
-    return new Side(node, application, open(file, options, application, schema));
+    return open(directory, node, options, ApplierOptions.DEFAULT, schema);
   }
 
-  private static SqliteReplicaStore open(
-      Path file, StoreOptions options, Connection application, String... schema)
+  static Side open(
+      Path directory, int node, StoreOptions options, ApplierOptions applying, String... schema)
       throws SQLException {
-    try (Statement statement = application.createStatement()) {
-      for (String sql : schema) {
-        statement.execute(sql);
-      }
-    }
-    return SqliteReplicaStore.open(file, options);
+    Path file = directory.resolve("n" + node + ".db");
+    Connection application = DriverManager.getConnection("jdbc:sqlite:" + file);
+    run(application, schema);
+    return new Side(node, file, application, options, applying);
+  }
+
+  private static ProtocolRules rules(int windowKeys) {
+    return new ProtocolRules(windowKeys, MAX_BYTES, MAX_BYTES, Set.of());
+  }
+
+  private MirrorKeeper openMirror() {
+    return new MirrorKeeper(store, logs, replicator.chunks(), files, new MirrorUses() {}, rules);
+  }
+
+  private Applier newApplier() {
+    Applier made =
+        new Applier(
+            node, logs, store, replicator.chunks(), MAX_ROWS, rules, new Applier.Observer() {});
+    made.follow(mirror);
+    return made;
+  }
+
+  /** Lets the node's own threads capture and apply from now on. */
+  public void start() {
+    replicator.follow(mirror);
+    replicator.start(logs, () -> true);
   }
 
   public void run(String... statements) throws SQLException {
+    run(application, statements);
+  }
+
+  private static void run(Connection application, String... statements) throws SQLException {
     try (Statement statement = application.createStatement()) {
       for (String sql : statements) {
         statement.execute(sql);
@@ -111,80 +165,93 @@ public final class Side implements AutoCloseable {
   }
 
   public CapturedChanges capture() {
+    store.captureSchemaChange();
     return store.capture(store.state().lastOf(node).maxSeq(), ALL).orElseThrow();
   }
 
   /** Captures, and applies at the same position here and there. */
   public void publish(Side other) {
     CapturedChanges changes = capture();
-    apply(this, changes, rows -> rows);
-    other.apply(this, changes, rows -> rows);
+    apply(this, changes);
+    other.apply(this, changes);
   }
 
-  public void apply(Side origin, CapturedChanges changes, UnaryOperator<List<RowImage>> choice) {
-    long number = changes.maxSeq();
-    ChangeSet set =
-        new ChangeSet(
-            new ChangeSetId(origin.node, 1, number),
-            changes.maxSeq(),
-            changes.newest(),
-            changes.file(),
-            changes.base(),
-            choice.apply(changes.rows()));
-    long position = store.state().position() + 1;
-    try (ApplyTransaction tx = store.begin()) {
-      rules(tx).apply(set, position, 0);
-      tx.last(
-          origin.node,
-          new LastApplied(1, number, changes.maxSeq(), changes.newest(), changes.file()));
-      if (origin == this) {
-        tx.trimChangeLog(changes.maxSeq());
-      }
-      long start = window.start();
-      window.trim(position);
-      if (window.start() != start) {
-        tx.windowStart(window.start());
-      }
-      rules(tx).finish();
-      tx.position(1, position);
-      tx.commit();
-    }
+  /** Commits a change set as the next entry of this node's order log, and applies it. */
+  public void apply(Side origin, CapturedChanges changes) {
+    apply(origin.record(store.state().lastOf(origin.node).number() + 1, changes));
+  }
+
+  private void apply(Record record) {
+    var unused = logs.propose(LogId.ORDER, entry(record));
+    step();
+    assertThat(store.state().position()).isEqualTo(logs.committed(LogId.ORDER));
+  }
+
+  /** The record that this node's origin would send. */
+  Record record(long number, CapturedChanges changes) {
+    return new Cutter(node, () -> 1, MAX_BYTES / 2, rules)
+        .cut(new ChangeSetId(node, 1, number), changes, new Outlines())
+        .record();
+  }
+
+  /** The first record of an origin follows its epoch. */
+  static ByteString entry(Record record) {
+    ChangeSetId id = ChangeSetId.of(record.getId());
+    OrderItem item = OrderItem.newBuilder().setRecord(record).build();
+    Epoch epoch = Epoch.newBuilder().setOrigin(id.origin()).setEpoch(id.epoch()).build();
+    return EntryBuilder.order(
+        id.number() == 1
+            ? List.of(OrderItem.newBuilder().setEpoch(epoch).build(), item)
+            : List.of(item));
+  }
+
+  /** Adds rules to the policy of these nodes, the first of which proposes them. */
+  public static void declare(String added, List<Side> sides) {
+    Side first = sides.get(0);
+    ReplicaState state = first.store.state();
+    LastApplied last = state.lastOf(first.node);
+    MergePolicy next = first.store.policy().present().changed(PolicyRule.parse(added), List.of());
+    CapturedChanges none =
+        new CapturedChanges(
+            List.of(), last.maxSeq(), last.newest(), state.position(), 0, state.file(), true);
+    Record fence =
+        first.record(last.number() + 1, none).toBuilder()
+            .setFence(Fence.newBuilder().setPolicy(next.text()))
+            .build();
+    sides.forEach(side -> side.apply(fence));
   }
 
   /** Takes a snapshot of another node, which has nothing that is not ordered. */
   public void install(Side donor) {
-    Listener unused =
-        new Replicator(node, store, new Epochs(), OriginOptions.DEFAULT, ApplierOptions.DEFAULT);
-    Applier applier =
-        new Applier(
-            node,
-            new LocalLogs(unused),
-            store,
-            new ChunkIndex(store::state, ProtocolRules.ALL),
-            1_000,
-            ProtocolRules.ALL,
-            new Applier.Observer() {});
     try (StagedReplica staged = donor.store.stage()) {
       Path file = ((SqliteSnapshot) staged.seal()).path();
       assertThat(applier.install(store, SqliteSnapshot.open(file), false)).isTrue();
     }
-    limitWindow(windowKeys);
+    while (logs.committed(LogId.ORDER) < donor.store.state().position()) {
+      var unused = logs.propose(LogId.ORDER, ByteString.EMPTY); // the snapshot has replaced it
+    }
   }
 
   /** Reads the writer window from the file, as a start does; it keeps so many keys from now on. */
   void limitWindow(int keys) {
-    windowKeys = keys;
-    window = new WriterWindow(keys, store.writers(), store.state().windowStart());
+    mirror.maintain(store::sync);
+    mirror.close();
+    rules = rules(keys);
+    mirror = openMirror();
+    applier = newApplier();
   }
 
-  private RowRules rules(ApplyTransaction tx) {
-    return new RowRules(tx, window, node, store.state().file(), ProtocolRules.ALL);
+  /** Asks for the held rows to be tried in the next {@link #step}. */
+  public CompletableFuture<HeldRetry.Retried> requestRetry() {
+    return applier.requestRetry();
   }
 
-  /** Tries held rows until there is nothing to do; says whether there was something. */
+  /** Applies entries and tries held rows until nothing is left; false if there was nothing. */
+  @CanIgnoreReturnValue
   public boolean step() {
+    store.captureSchemaChange();
     boolean any = false;
-    while (retry.step((tx, held) -> rules(tx).retry(held), tx -> rules(tx).finish())) {
+    while (applier.step() || applier.settle()) {
       any = true;
     }
     return any;
@@ -192,6 +259,8 @@ public final class Side implements AutoCloseable {
 
   @Override
   public void close() throws SQLException {
+    replicator.close();
+    mirror.close();
     store.close();
     application.close();
   }

@@ -7,8 +7,6 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import dev.marmot.node.replication.apply.ApplierOptions;
-import dev.marmot.node.replication.origin.OriginOptions;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -30,11 +28,8 @@ class VerboseTest {
     lines.start();
     logger.setLevel(Level.DEBUG);
     logger.addAppender(lines);
-    try (Side side = Side.open(directory, 1, TABLE);
-        Replicator replicator =
-            new Replicator(
-                1, side.store, new Epochs(), OriginOptions.DEFAULT, ApplierOptions.DEFAULT)) {
-      replicator.start(new LocalLogs(replicator), () -> true);
+    try (Side side = Side.open(directory, 1, TABLE)) {
+      side.start();
       side.run("INSERT INTO t VALUES(1,'secret')");
       await()
           .atMost(Duration.ofMinutes(1))

@@ -15,9 +15,14 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The rules for held rows on real files: node 1 has the table, node 2 gets it later. */
+/** The rules for held rows on real files: an index of node 2 refuses them until it is dropped. */
 class HeldRetryTest {
   private static final String TABLE = "CREATE TABLE t(id INTEGER PRIMARY KEY, u TEXT UNIQUE, v)";
+
+  /** Cannot be computed for a row whose value is no JSON. */
+  private static final String INDEX = "CREATE UNIQUE INDEX only_here ON t(json_extract(v,'$.k'))";
+
+  private static final String DROP = "DROP INDEX only_here";
 
   @TempDir private Path directory;
 
@@ -31,31 +36,29 @@ class HeldRetryTest {
   }
 
   @Test
-  void tableCreated_heldRowsAreStoredAndNothingIsHeld() throws SQLException {
+  void indexDropped_heldRowsAreStoredAndNothingIsHeld() throws SQLException {
     Side one = open(1, TABLE);
-    Side two = open(2, "CREATE TABLE other(x)");
-    one.run("INSERT INTO t VALUES(1,'a',x'00ff'),(2,'b',2.5)");
+    Side two = open(2, TABLE, INDEX);
+    one.run("INSERT INTO t VALUES(1,'a','x'),(2,'b','y')");
     one.publish(two);
     assertThat(two.store.kept().counts().held()).isEqualTo(2);
-    assertThat(two.step()).isTrue();
     assertThat(two.step()).as("nothing changed since").isFalse();
 
-    two.run(TABLE);
+    two.run(DROP);
     assertThat(two.step()).isTrue();
 
-    assertThat(two.query("SELECT id,u,quote(v) FROM t ORDER BY id"))
-        .isEqualTo("1|a|X'00FF' 2|b|2.5");
+    assertThat(two.query("SELECT id,u,quote(v) FROM t ORDER BY id")).isEqualTo("1|a|'x' 2|b|'y'");
     assertThat(two.store.kept().counts().held()).isZero();
-    assertThat(two.store.capture(0, Side.ALL)).as("nothing is captured of it").isEmpty();
+    assertThat(two.capture().rows()).as("nothing is captured of it").isEmpty();
   }
 
   @Test
   void newerImage_endsTheHolding() throws SQLException {
     Side one = open(1, TABLE);
-    Side two = open(2, "CREATE TABLE other(x)");
-    one.run("INSERT INTO t VALUES(1,'a',1),(2,'b',1)");
+    Side two = open(2, TABLE, INDEX);
+    one.run("INSERT INTO t VALUES(1,'a','x'),(2,'b','y')");
     one.publish(two);
-    two.run(TABLE);
+    two.run(DROP);
     one.run("UPDATE t SET v=2 WHERE id=1", "DELETE FROM t WHERE id=2");
     one.publish(two);
 
@@ -67,11 +70,11 @@ class HeldRetryTest {
   @Test
   void pendingKey_isNotOverwritten_andTheHeldImageIsAConflictEverywhere() throws SQLException {
     Side one = open(1, TABLE);
-    Side two = open(2, "CREATE TABLE other(x)");
+    Side two = open(2, TABLE, INDEX);
     one.run("INSERT INTO t VALUES(1,'a','theirs')");
     one.publish(two);
-    two.run(TABLE, "INSERT INTO t VALUES(1,'b','mine')");
-    CapturedChanges before = two.store.capture(0, Side.ALL).orElseThrow();
+    two.run(DROP, "INSERT INTO t VALUES(1,'b','mine')");
+    CapturedChanges before = two.capture();
     assertThat(before.rows().get(0).over()).as("captured before the retry").isTrue();
 
     assertThat(two.step()).isTrue();
@@ -88,7 +91,7 @@ class HeldRetryTest {
               logged -> {
                 assertThat(logged.conflict().losingOrigin()).isEqualTo(1);
                 assertThat(logged.conflict().winningOrigin()).isEqualTo(2);
-                assertThat(logged.conflict().reason()).isEqualTo(Conflict.Reason.OVERWRITTEN);
+                assertThat(logged.conflict().reason()).isEqualTo(Conflict.Reason.INSERTED_TWICE);
               });
     }
   }
@@ -96,16 +99,18 @@ class HeldRetryTest {
   @Test
   void rowThatWouldCollide_staysHeldUntilThereIsRoom() throws SQLException {
     Side one = open(1, TABLE);
-    Side two = open(2, "CREATE TABLE other(x)");
-    one.run("INSERT INTO t VALUES(1,'a',1)");
+    Side two = open(2, TABLE, INDEX);
+    one.run("INSERT INTO t VALUES(1,'a','x')");
     one.publish(two);
-    two.run(TABLE);
-    one.run("UPDATE t SET u='free' WHERE id=1", "INSERT INTO t VALUES(2,'a',2)");
+    one.run("UPDATE t SET u='free' WHERE id=1", "INSERT INTO t VALUES(2,'a','{}')");
     CapturedChanges second = one.capture();
     // Only the second row arrives: as if the first had been refused for another reason.
-    two.apply(one, second, rows -> rows.subList(1, 2));
+    two.apply(one, second.withRows(second.rows().subList(1, 2)));
 
-    CompletableFuture<Retried> asked = two.retry.request();
+    two.run(DROP);
+    two.publish(one);
+
+    CompletableFuture<Retried> asked = two.requestRetry();
     assertThat(two.step()).isTrue();
     assertThat(asked).isCompletedWithValue(new Retried(0, 1));
     assertThat(two.query("SELECT id,u FROM t")).isEqualTo("2|a");
@@ -113,41 +118,44 @@ class HeldRetryTest {
 
     two.run("UPDATE t SET u='moved' WHERE id=2");
     two.publish(one);
-    assertThat(two.heldReasons()).as("each change set retries it").isEmpty();
+    CompletableFuture<Retried> again = two.requestRetry();
+    two.step();
+    assertThat(again).isCompletedWithValue(new Retried(1, 0));
     assertThat(two.query("SELECT id,u FROM t ORDER BY id")).isEqualTo("1|a 2|moved");
   }
 
   @Test
-  void pendingCollider_parksTheHeldRow() throws SQLException {
+  void pendingCollider_defersTheHeldRow_untilItGivesUpItsValue() throws SQLException {
     Side one = open(1, TABLE);
-    Side two = open(2, "CREATE TABLE other(x)");
-    one.run("INSERT INTO t VALUES(1,'a',1)");
+    Side two = open(2, TABLE, INDEX);
+    one.run("INSERT INTO t VALUES(1,'a','x')");
     one.publish(two);
-    two.run(TABLE, "INSERT INTO t VALUES(9,'a','mine')");
+    two.run(DROP, "INSERT INTO t VALUES(9,'a','mine')");
 
     assertThat(two.step()).isTrue();
 
     assertThat(two.query("SELECT id FROM t")).isEqualTo("9");
     assertThat(two.store.kept().counts().held()).isZero();
     assertThat(two.store.kept().counts().parked()).isEqualTo(1);
+    two.run("UPDATE t SET u='b'");
     two.publish(one);
     assertThat(two.store.kept().counts().parked()).isZero();
-    assertThat(one.query("SELECT id,v FROM t")).isEqualTo("9|mine");
-    assertThat(two.query("SELECT id,v FROM t")).isEqualTo("9|mine");
-    assertThat(one.conflicts()).hasSize(1);
-    assertThat(two.conflicts()).hasSize(1);
+    assertThat(one.query("SELECT id,v FROM t")).isEqualTo("1|x 9|mine");
+    assertThat(two.query("SELECT id,v FROM t")).isEqualTo("1|x 9|mine");
+    assertThat(two.conflicts()).isEmpty();
   }
 
   @Test
   void ofTwoHeldRowsThatExcludeEachOther_theLaterIsStored() throws SQLException {
     Side one = open(1, TABLE);
-    Side two = open(2, "CREATE TABLE other(x)");
-    one.run("INSERT INTO t VALUES(1,'a',1)");
+    Side two = open(2, TABLE, INDEX);
+    one.run("INSERT INTO t VALUES(1,'a','x')");
     one.publish(two);
-    one.run("DELETE FROM t WHERE id=1", "INSERT INTO t VALUES(2,'a',2)");
+    one.run("DELETE FROM t WHERE id=1", "INSERT INTO t VALUES(2,'a','{}')");
     CapturedChanges second = one.capture();
-    two.apply(one, second, rows -> rows.stream().filter(row -> !row.tombstone()).toList());
-    two.run(TABLE);
+    two.apply(
+        one, second.withRows(second.rows().stream().filter(row -> !row.tombstone()).toList()));
+    two.run(DROP);
 
     assertThat(two.step()).isTrue();
 
@@ -157,19 +165,19 @@ class HeldRetryTest {
 
   @Test
   void ownWriteThatOvertakes_endsTheHolding() throws SQLException {
-    Side one = open(1, "CREATE TABLE t(id INTEGER PRIMARY KEY, v)");
-    Side two = open(2, "CREATE TABLE t(id INTEGER PRIMARY KEY, v NOT NULL)");
-    one.run("INSERT INTO t VALUES(1,'first')");
+    Side one = open(1, TABLE);
+    Side two = open(2, TABLE, INDEX);
+    one.run("INSERT INTO t VALUES(1,'a','{}')");
     one.publish(two);
-    one.run("UPDATE t SET v=NULL");
+    one.run("UPDATE t SET v='x'");
     one.publish(two);
     assertThat(two.store.kept().counts().held()).isEqualTo(1);
-    two.run("UPDATE t SET v='mine'");
+    two.run("UPDATE t SET v='[]'");
     two.publish(one);
 
     assertThat(two.store.kept().counts().held()).isZero();
-    assertThat(one.query("SELECT v FROM t")).isEqualTo("mine");
-    assertThat(two.query("SELECT v FROM t")).isEqualTo("mine");
+    assertThat(one.query("SELECT v FROM t")).isEqualTo("[]");
+    assertThat(two.query("SELECT v FROM t")).isEqualTo("[]");
     assertThat(one.conflicts()).as("the image that node 2 never showed lost").hasSize(1);
     assertThat(two.conflicts()).hasSize(1);
   }

@@ -3,14 +3,10 @@ package dev.marmot.node.replication.retention;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.marmot.node.replication.Epochs;
 import dev.marmot.node.replication.LocalLogs;
-import dev.marmot.node.replication.Replicator;
 import dev.marmot.node.replication.Side;
-import dev.marmot.node.replication.apply.ApplierOptions;
 import dev.marmot.node.replication.order.ChunkIndex;
 import dev.marmot.node.replication.order.ProtocolRules;
-import dev.marmot.node.replication.origin.OriginOptions;
 import dev.marmot.raft.Floor;
 import dev.marmot.raft.LogId;
 import dev.marmot.sqlite.ReplicaStore;
@@ -31,16 +27,13 @@ class PurgeTest {
 
   @Test
   void nothingHappened_nothingIsSynced() throws Exception {
-    try (Side side = Side.open(directory, 1, "CREATE TABLE t(id INTEGER PRIMARY KEY)");
-        Replicator replicator =
-            new Replicator(
-                1, side.store, new Epochs(), OriginOptions.DEFAULT, ApplierOptions.DEFAULT)) {
-      LocalLogs logs = new LocalLogs(replicator);
+    try (Side side = Side.open(directory, 1, "CREATE TABLE t(id INTEGER PRIMARY KEY)")) {
+      LocalLogs logs = side.logs;
       AtomicInteger syncs = new AtomicInteger();
       ReplicaStore counted = counting(side.store, syncs);
       ChunkIndex chunks = new ChunkIndex(counted::state, ProtocolRules.ALL);
       Purge purge = new Purge(logs, counted, chunks, ProtocolRules.ALL);
-      replicator.start(logs, () -> true);
+      side.start();
       write(side, 1);
 
       purge.step();
@@ -58,14 +51,11 @@ class PurgeTest {
   /** The chunks below that floor are not here, so nothing in that log looks unsettled. */
   @Test
   void beforeAnOwnFloor_noFloorIsRaised() throws Exception {
-    try (Side side = Side.open(directory, 1, "CREATE TABLE t(id INTEGER PRIMARY KEY)");
-        Replicator replicator =
-            new Replicator(
-                1, side.store, new Epochs(), OriginOptions.DEFAULT, ApplierOptions.DEFAULT)) {
-      LocalLogs logs = new LocalLogs(replicator);
+    try (Side side = Side.open(directory, 1, "CREATE TABLE t(id INTEGER PRIMARY KEY)")) {
+      LocalLogs logs = side.logs;
       ChunkIndex chunks = new ChunkIndex(side.store::state, ProtocolRules.ALL);
       Purge purge = new Purge(logs, side.store, chunks, ProtocolRules.ALL);
-      replicator.start(logs, () -> true);
+      side.start();
       write(side, 1);
 
       logs.floors.put(LogId.shard(1), new Floor(0, 1_000).beforeState());
@@ -80,22 +70,20 @@ class PurgeTest {
 
   @Test
   void mirrorThatLags_keepsTheLogs_untilItIsGivenUp() throws Exception {
-    try (Side side = Side.open(directory, 1, "CREATE TABLE t(id INTEGER PRIMARY KEY)");
-        Replicator replicator =
-            new Replicator(
-                1, side.store, new Epochs(), OriginOptions.DEFAULT, ApplierOptions.DEFAULT)) {
-      LocalLogs logs = new LocalLogs(replicator);
+    try (Side side = Side.open(directory, 1, "CREATE TABLE t(id INTEGER PRIMARY KEY)")) {
+      LocalLogs logs = side.logs;
       AtomicInteger purges = new AtomicInteger();
       Purge purge =
-          new Purge(logs, counting(side.store, purges), replicator.chunks(), ProtocolRules.ALL);
-      replicator.start(logs, () -> true);
+          new Purge(
+              logs, counting(side.store, purges), side.replicator.chunks(), ProtocolRules.ALL);
+      side.start();
       write(side, 1);
-      replicator.chunks().keepFor(side.store.state());
+      side.replicator.chunks().keepFor(side.store.state());
       purge.step();
       write(side, 2);
       purge.step();
       assertThat(purges).hasValue(1);
-      replicator.chunks().keepFor(null);
+      side.replicator.chunks().keepFor(null);
       purge.step();
       assertThat(purges).hasValue(2);
     }

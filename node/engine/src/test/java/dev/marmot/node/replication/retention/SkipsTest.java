@@ -3,14 +3,10 @@ package dev.marmot.node.replication.retention;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.marmot.node.replication.Epochs;
 import dev.marmot.node.replication.LocalLogs;
-import dev.marmot.node.replication.Replicator;
 import dev.marmot.node.replication.Side;
-import dev.marmot.node.replication.apply.ApplierOptions;
 import dev.marmot.node.replication.order.Floors;
 import dev.marmot.node.replication.order.ProtocolRules;
-import dev.marmot.node.replication.origin.OriginOptions;
 import dev.marmot.raft.Floor;
 import dev.marmot.raft.LogId;
 import java.nio.file.Path;
@@ -37,10 +33,7 @@ class SkipsTest {
   void open() throws Exception {
     side = Side.open(directory, 1, "CREATE TABLE t(id INTEGER PRIMARY KEY)");
     skips = new Skips(side.store, ProtocolRules.ALL);
-    logs =
-        new LocalLogs(
-            new Replicator(
-                1, side.store, new Epochs(), OriginOptions.DEFAULT, ApplierOptions.DEFAULT));
+    logs = side.logs;
   }
 
   @AfterEach

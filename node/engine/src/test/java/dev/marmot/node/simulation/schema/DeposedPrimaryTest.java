@@ -63,7 +63,8 @@ final class DeposedPrimaryTest {
       nodes.add(
           new MigratingNode(id, file, logs, clock, pace, application)
               .withoutPowerLosses()
-              .without(leftOut));
+              .without(leftOut)
+              .merging(true));
       node(id).start();
     }
     work(1, 2);

@@ -17,6 +17,7 @@ import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.feed.Mirror;
 import dev.marmot.sqlite.feed.MirrorReader;
 import dev.marmot.sqlite.feed.Replay;
+import dev.marmot.sqlite.patch.MergePolicy;
 import dev.marmot.sqlite.schema.TablePatterns;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
@@ -90,6 +91,7 @@ final class FeedCheck {
 
   /** The first snapshot of a file that Marmot has never opened. */
   static Path snapshotOf(Path file) {
+    MergePolicy.MERGE.saveAsFirst(file);
     try (SqliteReplicaStore store = SqliteReplicaStore.open(file, OPTIONS);
         StagedReplica staged = store.stage()) {
       return ((SqliteSnapshot) staged.seal()).path();

@@ -74,7 +74,7 @@ final class KeysTrial implements AutoCloseable {
                   TablePatterns.of(List.of(Shop.LOCAL)),
                   window,
                   overruns ? OptionalInt.of(RESERVE) : OptionalInt.empty())
-              .merging(seed % 4 >= 2));
+              .merging(true));
     }
   }
 

@@ -42,8 +42,6 @@ final class MigrationsTrial {
   /** Otherwise it is a cluster from format 2 that has not switched. */
   private final boolean keyBlocks;
 
-  private final boolean merges;
-
   private final Set<SchemaRule> leftOut;
   private int installs;
   private long now;
@@ -53,7 +51,6 @@ final class MigrationsTrial {
     this.random = new Random(seed);
     this.backfills = seed >= BACKFILLS_FROM;
     this.keyBlocks = seed % 2 != 0;
-    this.merges = seed % 4 >= 2;
     this.faults = random.nextInt(4) > 0;
   }
 
@@ -193,7 +190,7 @@ final class MigrationsTrial {
             new RandomApplication(id, file, random, backfills, trace::add);
         application.create();
         MigratingNode node = new MigratingNode(id, file, logs, clock, pace, application);
-        nodes.add((keyBlocks ? node.withKeyBlocks() : node).merging(merges));
+        nodes.add((keyBlocks ? node.withKeyBlocks() : node).merging(true));
       }
       nodes.forEach(MigratingNode::start);
       course.run();

@@ -41,7 +41,8 @@ final class PlainFileTrial implements AutoCloseable {
       RandomApplication application =
           new RandomApplication(id, file("n" + id), random, false, line -> {});
       application.create();
-      nodes.add(new MigratingNode(id, file("n" + id), logs, clock, pace, application));
+      nodes.add(
+          new MigratingNode(id, file("n" + id), logs, clock, pace, application).merging(true));
     }
     execute(file("plain"), "CREATE TABLE p(id INTEGER PRIMARY KEY, a, b TEXT DEFAULT 'b')");
     nodes.forEach(MigratingNode::start);

@@ -110,7 +110,10 @@ final class PrimaryTrial {
               "CREATE TABLE history(id INTEGER PRIMARY KEY AUTOINCREMENT, token)",
               "CREATE TABLE bulk(id INTEGER PRIMARY KEY, token)"));
       application.prefix(() -> List.of("INSERT INTO history(token) VALUES('t" + tokens + "')"));
-      nodes.add(new MigratingNode(id, file, logs, clock, pace, application).without(leftOut));
+      nodes.add(
+          new MigratingNode(id, file, logs, clock, pace, application)
+              .without(leftOut)
+              .merging(true));
     }
     produced.add(nodes.get(0).application.content());
     calm();

@@ -62,7 +62,10 @@ final class RowidsAndSequencesTest {
       Path file = directory.resolve("n" + id + ".db");
       RandomApplication application = new RandomApplication(id, file, random, false, line -> {});
       run("n" + id + ".db", SCHEMA);
-      nodes.add(new MigratingNode(id, file, logs, clock, pace, application).withoutPowerLosses());
+      nodes.add(
+          new MigratingNode(id, file, logs, clock, pace, application)
+              .withoutPowerLosses()
+              .merging(true));
       node(id).start();
     }
     work(1, 2);

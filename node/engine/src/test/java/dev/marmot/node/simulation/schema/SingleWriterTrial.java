@@ -51,7 +51,6 @@ final class SingleWriterTrial {
   private final int haste;
 
   private final boolean whole;
-  private final boolean merges;
 
   private Optional<Bystander> bystander = Optional.empty();
   private Path firstPath = Path.of("");
@@ -68,7 +67,6 @@ final class SingleWriterTrial {
     this.random = new Random(new SplittableRandom(seed).nextLong());
     this.events = events;
     this.whole = seed % 2 == 0;
-    this.merges = seed % 5 != 0;
     this.haste = 1 + random.nextInt(4);
     this.leftOut = Set.of(leftOut);
   }
@@ -129,7 +127,7 @@ final class SingleWriterTrial {
                   new RandomApplication(id, file, random, false, line -> {}))
               .withoutPowerLosses()
               .withKeyBlocks()
-              .merging(merges));
+              .merging(true));
       if (whole) {
         nodes.get(id - 1).withWholeTransactions();
       }

@@ -38,6 +38,9 @@ final class WholeTransactionsTest {
   private static final String SCHEMA =
       "SELECT rowid||' '||sql FROM sqlite_schema UNION ALL SELECT * FROM pragma_schema_version";
 
+  /** Only the writer window tells what a whole row replaces; a patch has its former values. */
+  private static final String WHOLE_ROWS = "overwrite t1";
+
   @TempDir Path directory;
 
   @Test
@@ -64,18 +67,18 @@ final class WholeTransactionsTest {
 
   @Test
   void backlogOfDistinctRows_isAppliedBeforeAllOfItIsOrdered() throws Exception {
-    assertThat(backlog(1, 0, Set.of(), false).steps()).isGreaterThan(2);
+    assertThat(backlog(1, 0, Set.of()).steps()).isGreaterThan(2);
   }
 
   @Test
   void backlogOfMergingTables_travelsInShortPrefixes() throws Exception {
-    assertThat(backlog(1, 0, Set.of(), true).changeSets())
+    assertThat(backlog(1, 0, Set.of()).changeSets())
         .isGreaterThan(4 * ROWS / MigratingNode.MANY_ROWS);
   }
 
   @Test
   void backlog_rewritesAKeyAfterTooManyToCompare_isNotCutBeforeThat() throws Exception {
-    try (Cluster cluster = new Cluster(1, ROWS, Set.of(), true)) {
+    try (Cluster cluster = new Cluster(1, ROWS, Set.of())) {
       // Each transaction spans the whole key range, so no later key can be skipped.
       List<String> transactions = new ArrayList<>();
       for (int i = 1; i <= 30; i++) {
@@ -99,7 +102,7 @@ final class WholeTransactionsTest {
 
   @Test
   void constantSchemaChanges_doNotStarveALargeTransaction() throws Exception {
-    try (Cluster cluster = new Cluster(1, 4 * ROWS, Set.of(), true)) {
+    try (Cluster cluster = new Cluster(1, 4 * ROWS, Set.of())) {
       cluster.write(1, "UPDATE t1 SET round=1");
       for (int i = 0; i < 40; i++) {
         cluster.exchange();
@@ -111,7 +114,7 @@ final class WholeTransactionsTest {
   }
 
   private void migrateBetweenParts(int changes, Set<Rule> leftOut) throws Exception {
-    try (Cluster cluster = new Cluster(1, 4 * ROWS, leftOut, true)) {
+    try (Cluster cluster = new Cluster(1, 4 * ROWS, leftOut)) {
       cluster.write(1, "UPDATE t1 SET round=1");
       for (int i = 0; i < 60; i++) {
         cluster.exchange();
@@ -190,9 +193,7 @@ final class WholeTransactionsTest {
 
   private void backlogs(Set<Rule> leftOut) throws Exception {
     for (long seed = 1; seed <= Long.getLong("schedules", 8); seed++) {
-      for (boolean merges : List.of(false, true)) {
-        var unused = backlog(seed, 2, leftOut, merges);
-      }
+      var unused = backlog(seed, 2, leftOut);
     }
   }
 
@@ -200,10 +201,9 @@ final class WholeTransactionsTest {
   private record Arrival(int steps, long changeSets) {}
 
   /** Transactions of new rows, of which so many also write an earlier row again. */
-  private Arrival backlog(long seed, int repeats, Set<Rule> leftOut, boolean merges)
-      throws Exception {
-    try (Cluster cluster = new Cluster(seed, ROWS, leftOut, merges)) {
-      int each = merges ? 20 : 30; // a short prefix has up to 25
+  private Arrival backlog(long seed, int repeats, Set<Rule> leftOut) throws Exception {
+    try (Cluster cluster = new Cluster(seed, ROWS, leftOut)) {
+      int each = 20; // a short prefix has up to 25
       int count = ROWS / each;
       List<Integer> again = cluster.random.ints(repeats, 1, count).boxed().toList();
       List<String> transactions = new ArrayList<>();
@@ -267,7 +267,7 @@ final class WholeTransactionsTest {
   }
 
   private void overflow(Set<Rule> leftOut) throws Exception {
-    try (Cluster cluster = new Cluster(1, 5 * WINDOW, leftOut)) {
+    try (Cluster cluster = new Cluster(1, 5 * WINDOW, leftOut, WHOLE_ROWS)) {
       cluster.write(1, "UPDATE t1 SET round=1");
       cluster.order(1);
       cluster.write(2, "UPDATE t1 SET round=2 WHERE id=" + 5 * WINDOW);
@@ -280,7 +280,7 @@ final class WholeTransactionsTest {
   }
 
   private void writeBehind(Set<Rule> leftOut) throws Exception {
-    try (Cluster cluster = new Cluster(1, 5 * WINDOW, leftOut)) {
+    try (Cluster cluster = new Cluster(1, 5 * WINDOW, leftOut, WHOLE_ROWS)) {
       cluster.write(1, "UPDATE t1 SET round=1");
       cluster.order(1);
       cluster.write(1, "UPDATE t1 SET round=2 WHERE id=1");
@@ -302,10 +302,10 @@ final class WholeTransactionsTest {
     private long now;
 
     Cluster(long seed, int rows, Set<Rule> leftOut) throws Exception {
-      this(seed, rows, leftOut, false);
+      this(seed, rows, leftOut, "");
     }
 
-    Cluster(long seed, int rows, Set<Rule> leftOut, boolean merges) throws Exception {
+    Cluster(long seed, int rows, Set<Rule> leftOut, String policy) throws Exception {
       random = new Random(new SplittableRandom(seed).nextLong());
       Path place = Files.createTempDirectory(directory, "seed");
       plain = new SqlFile(place.resolve("plain.db"));
@@ -332,7 +332,7 @@ final class WholeTransactionsTest {
                 .without(leftOut)
                 .withKeyBlocks(TablePatterns.NONE, WINDOW, OptionalInt.empty())
                 .withWholeTransactions();
-        nodes.add(merges ? node.merging(true) : node);
+        nodes.add(node.withMerging(policy, Set.of()));
         files.add(new SqlFile(file));
       }
       rest();
