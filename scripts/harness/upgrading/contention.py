@@ -1,4 +1,4 @@
-"""Applications whose writes conflict throughout an upgrade, so that nodes of both versions meet violations."""
+"""Applications whose writes conflict throughout an upgrade."""
 import contextlib
 import sqlite3
 import time
@@ -45,10 +45,10 @@ def _state(node: Node) -> str:
 
 
 def check(nodes: list[Node], commits: int) -> None:
-    """Waits for the settlement, which follows the switch of format within seconds."""
+    """An error unless each note is under its tag, and no row is an orphan or rejected."""
     wanted = f"has {commits} notes under their tags, orphans [], 0 rejected rows"
     for node in nodes:
         try:
-            wait(lambda it=node: f"has {_state(it)}" == wanted, "the settlement", 30)
+            wait(lambda it=node: f"has {_state(it)}" == wanted, "the rows", 30)
         finally:
             expect(node.name, f"has {_state(node)}", wanted)

@@ -1,7 +1,6 @@
-"""The upgrade from format 1: stop all nodes, and start this version with the same command lines."""
+"""The upgrade from format 1: stop all nodes, and start this version with the options that it asks for."""
 import json
 import os
-import shutil
 import subprocess
 import time
 
@@ -10,7 +9,8 @@ from ..command import expect
 from ..node import LAUNCHER, Node, marmot, wait
 from ..ports import free_ports
 from .oracle import Oracle, rows
-from .stopped import EXTRA, StoppedCluster, barrier, listing
+from .steps import expect_refused
+from .stopped import StoppedCluster, barrier, listing
 
 
 def _own(node: Node, name: str) -> str:
@@ -35,30 +35,19 @@ def _expect_listed(node: Node, stopped: StoppedCluster, *kinds: str) -> None:
         print(f"  {node.name} lists its {len(before)} entries of {kind} as before", flush=True)
 
 
-def _meet_old_peer(new: Node, old: Node) -> None:
-    """Format 1 shows no reason for a member that it cannot reach, so only this version can tell."""
-    def reason() -> str:
-        return str(new.status()["members"][old.number - 1]["reason"])
-
-    old.start()
-    wait(lambda: "incompatible" in reason() and "caller's version" in new.said(), "the old node to be refused", 60)
-    expect(f"{new.name} says of {old.name}", reason(), "its version is incompatible")
-    old.stop()
-
-
 def _kill_during_migration(node: Node) -> None:
     """Kills it as soon as each of these files is written; the last one is followed by one more step."""
-    for name in "format-1/database", "format-1/generation", "defaults", "epoch":
+    for name in "format-1/database", "format-1/generation", "identity", "epoch":
         def stamp(path: str = _own(node, name)) -> int:
             return os.stat(path).st_mtime_ns if os.path.exists(path) else 0
         before = stamp()
         node.start()
-        while node.alive and stamp() in (0, before) and "migrated from" not in node.said():
+        while node.alive and stamp() in (0, before) and "format upgraded" not in node.said():
             time.sleep(0.0002)
         if not node.kill():
             raise RuntimeError(node.failure())
     said = node.said()
-    interrupted = said.count("migrating from format 1") - said.count("migrated from format 1")
+    interrupted = said.count("upgrading the format") - said.count("format upgraded")
     if not interrupted:
         raise RuntimeError(f"no kill of {node.name} came during its migration")
     print(f"  {node.name} was killed {interrupted} times during its migration", flush=True)
@@ -68,7 +57,7 @@ def _join(home: str, cluster: Cluster) -> None:
     """A new member is sent the large entries, too."""
     raft, pane = free_ports(2)
     node = Node(4, os.path.join(home, "n4"), f"127.0.0.1:{raft}", pane)
-    node.options = [f"--join={cluster.nodes[0].address}", "--replicate-schema=off"]
+    node.options = [f"--join={cluster.nodes[0].address}"]
     cluster.nodes.append(node)
     node.start()
     cluster.await_ready()
@@ -78,10 +67,12 @@ def _upgrade(home: str, stopped: StoppedCluster) -> None:
     cluster = stopped.cluster
     one, two, three = nodes = cluster.nodes
     two.launcher = three.launcher = LAUNCHER
+    expect_refused(three, "the old command line", "--shards 16")
+    for node in nodes:
+        node.options = [*node.options, "--shards=16"]
     three.start()
     wait(lambda: _answers(three) or three.failure(), "node 3")
     _expect_listed(three, stopped, "conflicts", "held")
-    _meet_old_peer(three, one)
     expect("without a majority, its copy", str(os.path.exists(_own(three, "format-1/database"))), "True")
     _kill_during_migration(two)
     two.start()
@@ -93,19 +84,18 @@ def _upgrade(home: str, stopped: StoppedCluster) -> None:
     for node in nodes:
         _expect_listed(node, stopped, "conflicts")
         wait(lambda n=node: not os.path.exists(_own(n, "format-1")), "the copy to be deleted", 30)
-    three.create(EXTRA)
     wait(lambda: len(rows(three.db, "extra")) == 3, "node 3 to store its rejected rows", 30)
     _join(home, cluster)
     barrier(one)
     stopped.oracle.check(nodes)
     status = one.status()
     expect("the cluster", f"has format {status['clusterFormat']} and {len(status['logs']) - 1} shards",
-           "has format 6 and 16 shards")
+           "has format 7 and 16 shards")
     expect("verify", json.dumps(json.loads(one.ask("/api/v1/verify", 60, "POST"))["report"]), '"equal": true')
 
 
 def _check_membership(home: str, old: str) -> None:
-    """A cluster that began with one node, grew, shrank and was resharded; then it gets today's defaults."""
+    """A cluster that began with one node, grew, shrank and was resharded; then it gets a secret."""
     one, two, three = nodes = new_nodes(home, 3)
     oracle = Oracle(os.path.join(home, "expected.db"), "CREATE TABLE t(id INTEGER PRIMARY KEY)")
     one.create("CREATE TABLE t(id INTEGER PRIMARY KEY)")
@@ -118,10 +108,10 @@ def _check_membership(home: str, old: str) -> None:
             subprocess.run([old, *words, f"--pane=127.0.0.1:{one.pane}"], check=True, stdout=subprocess.DEVNULL)
         cluster.kill_all()
         members = Cluster([two, one])
-        for start, more in enumerate([[], ["--replicate-schema=on"]]):
+        for start, more in enumerate([False, True]):
             for node in members.nodes:
                 oracle.write(node, f"INSERT INTO t VALUES({start}{node.number})")
-                node.launcher, node.options = LAUNCHER, node.options + more
+                node.launcher = LAUNCHER
                 node.variables = {"MARMOT_CLUSTER_SECRET": "s" * 32} if more else {}
             members.start()
             if more:
@@ -131,14 +121,10 @@ def _check_membership(home: str, old: str) -> None:
             status = two.status()
             expect("members and shards", f"{[m['node'] for m in status['members']]}, {len(status['logs']) - 1}",
                    "[1, 2], 2")
-            three.launcher = old if more else LAUNCHER
-            if more:
-                shutil.rmtree(three.raft)  # a new node of format 1
-            three.start()
-            wait(lambda: not three.alive, "node 3 to exit", 60)
-            if more:
-                expect("an old node that joins", three.said()[-600:], "version is incompatible")
-            else:
+            if not more:
+                three.launcher = LAUNCHER
+                three.start()
+                wait(lambda: not three.alive, "node 3 to exit", 60)
                 expect("the removed node", f"exits with {three.process.returncode}", "exits with 6")
             members.kill_all()
 

@@ -9,19 +9,18 @@ from typing import Callable
 
 from .. import command
 from ..node import SCRIPTS
-from . import fixture, format_one, rolling_directory, rolling_modes, together
+from . import directory_mode, fixture, format_one, modes, together
 
 # By the format that each writes.
 RELEASES = {1: "a5c660d", 2: "3d83bddd", 3: "1ab7b357", 4: "0d202c14", 5: "fba1ef9d", 6: "c1b63466"}
-ROLLING: dict[str, Callable[[str, str], None]] = {
-    "all": partial(rolling_modes.check, has_primary=False), "primary": partial(rolling_modes.check, has_primary=True),
-    "directory": rolling_directory.check}
-# By format. Only the present format and its predecessor roll.
+MODES: dict[str, Callable[[str, str], None]] = {
+    "all": partial(modes.check, has_primary=False), "primary": partial(modes.check, has_primary=True),
+    "directory": directory_mode.check}
+# By format.
 SCENARIOS: dict[int, dict[str, Callable[[str, str], None]]] = {
     1: {"all": format_one.check}, 2: {"all": together.check}, 3: {"all": together.check},
-    4: {"all": together.check, "directory": rolling_directory.check_half_way,
-        "long-names": rolling_directory.check_long_names},
-    5: ROLLING, 6: ROLLING | {"secret": together.check_secret}}
+    4: {"all": together.check, "directory": directory_mode.check, "long-names": directory_mode.check_long_names},
+    5: MODES, 6: MODES}
 FIXTURES = {3: ["all", "primary"]} | {number: ["all", "primary", "directory", "init"] for number in (4, 5, 6)}
 
 
@@ -72,11 +71,11 @@ def main() -> None:
     """scripts/check upgrade."""
     parser = command.parser("check upgrade", f"""\
 Builds an earlier release, runs three nodes of it, and upgrades them to this version. Without a commit, checks all.
-{RELEASES[5]} and {RELEASES[6]} roll while applications write; with older ones, a half upgraded cluster must say what to do.
+Applications write meanwhile. A half upgraded cluster must say what to do. Prints the pause of each mode.
 Exit code 0: all nodes have the rows of a plain SQLite file, and no conflict, rejected row or file was lost.""")
     parser.add_argument("commit", nargs="?", help=f"{', '.join(RELEASES.values())}, or a later commit")
     parser.add_argument("--launcher", help="runs that commit, which is then not built")
-    parser.add_argument("names", nargs="*", help=f"only these of {', '.join(ROLLING)} and long-names;"
+    parser.add_argument("names", nargs="*", help=f"only these of {', '.join(MODES)} and long-names;"
                                                  f" with --fixture, one of {', '.join(FIXTURES[4])}")
     parser.add_argument("--fixture", metavar="FILE", help="upgrade nothing; pack the stopped cluster for the tests")
     options = parser.parse_args()

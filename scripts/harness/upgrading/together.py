@@ -1,13 +1,12 @@
-"""The upgrade of clusters in which all nodes have to stop, by an operator who restarts one node at a time."""
+"""The upgrade of a cluster of format 2, 3 or 4, by an operator who restarts one node at a time."""
 import os
 
 from ..cluster import Cluster, new_nodes
 from ..command import expect
 from ..measuring.writers import TABLE, Writers
 from ..node import LAUNCHER, Node, wait
-from ..ports import free_ports
 from .oracle import Oracle, rows
-from .steps import ADVICE, SCHEMA, expect_advice, expect_newest_format, kill_first_start
+from .steps import ADVICE, SCHEMA, expect_advice, expect_no_way_back, expect_refused, kill_first_start, newcomer
 from .stopped import barrier
 
 
@@ -15,7 +14,7 @@ def _upgrade(node: Node, oracle: Oracle) -> None:
     """Kills a node, commits on its file, and kills its first start too."""
     node.kill()
     oracle.write(node, f"UPDATE item SET v='unsent' WHERE id={node.number}")
-    kill_first_start(node, "epoch")
+    kill_first_start(node)
     node.start()
 
 
@@ -24,22 +23,6 @@ def _expect_replication(source: Node, target: Node, oracle: Oracle) -> None:
     oracle.write(source, f"INSERT INTO item VALUES({key}, 'half way')")
     wait(lambda: (key, "half way") in rows(target.db, "item"), f"a row of {source.name} on {target.name}", 60)
     print(f"  {source.name} and {target.name} replicate meanwhile", flush=True)
-
-
-def _expect_refused(node: Node, what: str, wanted: str) -> None:
-    node.start()
-    try:
-        wait(lambda: not node.alive, f"{what} to be refused", 120)
-    finally:
-        node.kill()
-    expect(what, node.said()[-600:], wanted)
-
-
-def _newcomer(home: str, number: int, launcher: str, member: Node) -> Node:
-    raft, pane = free_ports(2)
-    node = Node(number, os.path.join(home, f"n{number}"), f"127.0.0.1:{raft}", pane)
-    node.launcher, node.options = launcher, [f"--join={member.address}"]
-    return node
 
 
 def check(home: str, old: str) -> None:
@@ -51,7 +34,7 @@ def check(home: str, old: str) -> None:
         node.create(f"{TABLE}; {SCHEMA}")
     with Cluster(nodes) as cluster:
         cluster.start()
-        _expect_refused(_newcomer(home, 4, LAUNCHER, one), "a new node in the old cluster", "too old for this version")
+        expect_refused(newcomer(home, 4, LAUNCHER, one), "a new node in the old cluster", ADVICE)
         with Writers(nodes, 0.02) as writers:
             _upgrade(one, oracle)
             expect_advice(one, two)
@@ -64,42 +47,13 @@ def check(home: str, old: str) -> None:
             _expect_replication(two, one, oracle)
             _upgrade(three, oracle)
             cluster.await_ready()
-            expect_newest_format(nodes)
         barrier(one)
         oracle.check(nodes)
-        _expect_refused(_newcomer(home, 5, old, one), "an old node that joins", "upgrade")
+        expect_refused(newcomer(home, 5, old, one), "an old node that joins", ADVICE)
         three.stop()
-        three.launcher = old
-        triggers = rows(three.db, "sqlite_schema WHERE type='trigger'")
-        _expect_refused(three, "the old version on node 3", "format")
-        expect("it left the file alone", str(rows(three.db, "sqlite_schema WHERE type='trigger'") == triggers), "True")
-        three.launcher = LAUNCHER
+        expect_no_way_back(three, old, "format", lambda: rows(three.db, "sqlite_schema WHERE type='trigger'"))
         three.start()
         cluster.await_ready()
-        _expect_writes(nodes, writers)
-
-
-def check_secret(home: str, old: str) -> None:
-    """old: the launcher of a release that does not encrypt with a cluster secret."""
-    one, *others = nodes = new_nodes(home, 3, "--shards=2")
-    oracle = Oracle(os.path.join(home, "expected.db"), SCHEMA)
-    for node in nodes:
-        node.launcher, node.variables = old, {"MARMOT_CLUSTER_SECRET": "s" * 32}
-        node.create(f"{TABLE}; {SCHEMA}")
-    with Cluster(nodes) as cluster:
-        cluster.start()
-        with Writers(nodes, 0.02) as writers:
-            for node in nodes:
-                node.stop()
-                oracle.write(node, f"UPDATE item SET v='unsent' WHERE id={node.number}")
-                node.launcher = LAUNCHER
-                node.start()
-                if node is one:
-                    expect_advice(one, others[0])
-                    expect_advice(others[0], one)
-            cluster.await_ready()
-        barrier(one)
-        oracle.check(nodes)
         _expect_writes(nodes, writers)
 
 

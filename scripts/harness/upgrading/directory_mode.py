@@ -1,4 +1,4 @@
-"""Upgrades of a cluster with --data-dir, one node after the other."""
+"""Upgrades of a cluster with --data-dir."""
 import contextlib
 import itertools
 import os
@@ -10,7 +10,7 @@ from ..command import expect
 from ..node import LAUNCHER, wait
 from .directory import DirectoryCluster, DirectoryNode
 from .primary import make_primary, serves
-from .steps import expect_advice, expect_newest_format
+from .steps import expect_advice, upgrade_all
 from .stopped import barrier
 
 LONG_FILE, LONG_FOLDER = "f" * 250, "d" * 250
@@ -62,7 +62,6 @@ def _under_load(home: str, old: str) -> Iterator[DirectoryCluster]:
         loads = [threads.submit(_upload_until, cluster, node, stop) for node in cluster.nodes]
         try:
             yield cluster
-            expect_newest_format(cluster.nodes)
         finally:
             stop.set()
             for load in loads:
@@ -72,31 +71,17 @@ def _under_load(home: str, old: str) -> Iterator[DirectoryCluster]:
 
 
 def check(home: str, old: str) -> None:
-    """Each node is stopped as the primary, and is the primary again once upgraded: both versions follow each other."""
+    """The old primary serves while it has a majority. Then all nodes are upgraded together."""
     with _under_load(home, old) as cluster:
-        for node in cluster.nodes:
-            _serve_from(cluster, node)
-            _upgrade(node)
-            cluster.await_ready()
-            _serve_from(cluster, node)
-
-
-def check_half_way(home: str, old: str) -> None:
-    """From format 4, whose primary is left over: it serves while it has a majority, and acknowledges nothing after."""
-    with _under_load(home, old) as cluster:
-        one, two, three = cluster.nodes
+        one, _, three = cluster.nodes
         _serve_from(cluster, three)
         _upgrade(one)
         expect_advice(one, three)
+        expect_advice(three, one)
         _await_uploads(cluster)
-        two.kill()
-        _upgrade(two)
-        cluster.await_ready(one, two)
-        expect_advice(three, two)
-        _await_uploads(cluster)
-        three.kill()
-        _upgrade(three)
-        cluster.await_ready()
+        upgrade_all(cluster, "the application of a directory",
+                    lambda: wait(lambda: cluster.upload(one, "upgraded"), "an upload"))
+        _serve_from(cluster, one)
         _serve_from(cluster, three)
 
 
@@ -115,6 +100,5 @@ def check_long_names(home: str, old: str) -> None:
         for node in reversed(cluster.nodes):
             _upgrade(node)
         cluster.await_ready(limit=90)
-        expect_newest_format(cluster.nodes)
         cluster.store(one, LONG_FILE)
         cluster.check()
