@@ -6,6 +6,9 @@ package dev.marmot.raft;
  * @param cluster cluster id; empty while it belongs to none
  */
 public record PeerIdentity(String cluster, NodeId self, Trust trust) {
-  /** The newest format of this version, which both ends state when a connection begins. */
-  public static final int FORMAT = 6;
+  /**
+   * The format of this version (docs/reference/formats.md#releases). Both ends state it when a
+   * connection begins, and they connect only if it is the same.
+   */
+  public static final int FORMAT = 7;
 }

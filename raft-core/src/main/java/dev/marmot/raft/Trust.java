@@ -15,7 +15,6 @@ import javax.net.ssl.SSLContext;
  * @param secret what all nodes of the cluster know; empty: none is asked for
  * @param removed whether a node was taken out of the cluster for ever; asked for each of its calls
  * @param applicants serves those who ask for a certificate; empty: they are refused
- * @param minFormat what other nodes must state; 0 admits the releases that state no format
  * @param insecure whether other users of this machine are admitted without a proof
  */
 public record Trust(
@@ -23,9 +22,7 @@ public record Trust(
     Optional<ClusterSecret> secret,
     Predicate<NodeId> removed,
     Optional<Applicants> applicants,
-    int minFormat,
     boolean insecure) {
-  private static final int FIRST_STATED_FORMAT = 6;
 
   /** No proof is asked for. On loopback, only this process's user and root are admitted. */
   public static final Trust NONE = of(Optional.empty(), Optional.empty());
@@ -60,17 +57,17 @@ public record Trust(
   }
 
   public Trust(Optional<Tls> tls, Optional<ClusterSecret> secret, Predicate<NodeId> removed) {
-    this(tls, secret, removed, Optional.empty(), 0, false);
+    this(tls, secret, removed, Optional.empty(), false);
   }
 
   /** The same on a node that issues certificates. */
   public Trust serving(Applicants callers) {
-    return new Trust(tls, secret, removed, Optional.of(callers), minFormat, insecure);
+    return new Trust(tls, secret, removed, Optional.of(callers), insecure);
   }
 
   /** The same with {@code --insecure} on or off. */
   public Trust insecure(boolean on) {
-    return new Trust(tls, secret, removed, applicants, minFormat, on);
+    return new Trust(tls, secret, removed, applicants, on);
   }
 
   /** Of a node that knows of no removal. */
@@ -80,13 +77,7 @@ public record Trust(
 
   /** The same, except for nodes that were removed. */
   public Trust except(Predicate<NodeId> gone) {
-    return new Trust(tls, secret, gone, applicants, minFormat, insecure);
-  }
-
-  /** The same in a cluster that uses this format. */
-  public Trust inFormat(int cluster) {
-    return new Trust(
-        tls, secret, removed, applicants, cluster >= FIRST_STATED_FORMAT ? cluster : 0, insecure);
+    return new Trust(tls, secret, gone, applicants, insecure);
   }
 
   /** Whether a caller has to prove anything. */

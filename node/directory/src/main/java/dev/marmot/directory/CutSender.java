@@ -9,6 +9,7 @@ import dev.marmot.raft.Failures;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.LogPosition;
 import dev.marmot.raft.OrderedLogs;
+import dev.marmot.raft.PeerIdentity;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -30,9 +31,6 @@ final class CutSender {
   private static final Logger log = LoggerFactory.getLogger(CutSender.class);
   private static final int IN_FLIGHT = 8;
   private static final long RETRY_MILLIS = 20;
-
-  /** Of the entries with a cut; an older version stops at them. */
-  static final int FORMAT = 4;
 
   private final ReplicaParts parts;
   private final Cut.Builder cut;
@@ -139,7 +137,7 @@ final class CutSender {
           .forEach(last -> cut.getPiecesBuilder(last.getKey()).setTerm(last.getValue().term()));
       OrderLogEntry entry =
           OrderLogEntry.newBuilder()
-              .setFormat(FORMAT)
+              .setFormat(PeerIdentity.FORMAT)
               .addItems(OrderItem.newBuilder().setCut(cut))
               .build();
       record = parts.waking(logs.propose(LogId.ORDER, entry.toByteString()));

@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  * records how far this node's files are from that. A SQLite database in the node's directory.
  */
 final class Manifest implements AutoCloseable {
-  private static final int FORMAT = 1;
+  private static final int FORMAT = 2;
   private static final String TABLES =
       """
       CREATE TABLE state(id INTEGER PRIMARY KEY, state BLOB NOT NULL, syncs INTEGER NOT NULL);
@@ -104,7 +104,7 @@ final class Manifest implements AutoCloseable {
     if (format == 0) {
       state = DirectoryState.newBuilder().setPosition(-1).build();
       sql.execute("BEGIN;" + TABLES + "PRAGMA user_version=" + FORMAT + ";COMMIT");
-    } else if (format != FORMAT) {
+    } else if (format > FORMAT) {
       sql.close();
       throw new IllegalStateException(
           "cannot read %s: a newer version has written it; upgrade this node".formatted(file));

@@ -11,6 +11,7 @@ import dev.marmot.proto.v1.OrderItem;
 import dev.marmot.proto.v1.OrderLogEntry;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.OrderedLogs;
+import dev.marmot.raft.PeerIdentity;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -56,7 +57,7 @@ final class Pieces {
 
   static OrderItem itemOf(ByteString entry) throws IOException {
     OrderLogEntry parsed = OrderLogEntry.parseFrom(entry);
-    if (parsed.getFormat() > CutSender.FORMAT) {
+    if (parsed.getFormat() > PeerIdentity.FORMAT) {
       throw new IOException("the order log has an entry of a newer version; upgrade this node");
     }
     return parsed.getItemsList().stream().findFirst().orElse(OrderItem.getDefaultInstance());

@@ -12,7 +12,6 @@ import dev.marmot.node.discovery.Rediscovery;
 import dev.marmot.node.feed.Feed;
 import dev.marmot.node.feed.NodeMirror;
 import dev.marmot.node.feed.TurnDealer;
-import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.history.HistoryRecorder;
 import dev.marmot.node.identity.Identities;
 import dev.marmot.node.identity.NodeDirectory;
@@ -48,7 +47,7 @@ import dev.marmot.node.start.Startup;
 import dev.marmot.node.start.Startup.Prepared;
 import dev.marmot.node.start.Version;
 import dev.marmot.node.upgrade.FormatOneCopy;
-import dev.marmot.node.upgrade.FormatOneMigration;
+import dev.marmot.node.upgrade.Upgrade;
 import dev.marmot.node.verify.LeftOutRows;
 import dev.marmot.node.verify.RegularVerify;
 import dev.marmot.node.verify.Verifier;
@@ -116,30 +115,29 @@ final class Assembly {
     Claim claim = parts.add(Claim.of(config));
     NodeDirectory directory = claim.directory();
     NodeMirror.announce(config, directory.identity().map(NodeIdentity::getFormat).orElse(0));
-    new FormatOneMigration(config, directory).run(progress);
+    new Upgrade(config, directory).run(progress);
     Prepared prepared = new Startup(config, directory, progress).prepare();
     progress.accept("opening the raft logs");
     SqliteReplicaStore store = parts.add(prepared.store());
     NodeIdentity identity = Identities.withEncoding(prepared.identity(), store.charset());
-    ClusterFormat format = format(prepared, directory);
+
     LateParts late = new LateParts();
     ConflictSharing sharing =
         parts.add(new ConflictSharing(self, store, late.raft(), late.peers()));
     retain(store, directory, sharing);
-    Replicator replicator = new ProtocolSettings(config, prepared).replicator(format);
+    Replicator replicator = new ProtocolSettings(config, prepared).replicator();
     SnapshotDonor donor = parts.add(donor(replicator, store));
     VerifyReadings readings = parts.add(readings(store, replicator));
     replicator.onOlderCopy(failed::accept);
     SchemaWatch schemas = parts.add(new SchemaWatch(self, store::declarations));
     FirstRows rows = parts.add(new FirstRows(config, directory, store, replicator));
     FirstStart first =
-        new FirstStart(prepared.content(), () -> store.state().position(), format, failed)
-            .with(rows);
+        new FirstStart(prepared.content(), () -> store.state().position(), failed).with(rows);
     first.whileWaiting(store::captureSchemaChange); // new tables need their key blocks
     Meters meters = meters(replicator, late);
     ConflictFetcher fetcher = parts.add(new ConflictFetcher(self, late.raft(), store, replicator));
     DatabaseReplica replica = new DatabaseReplica(config, replicator, store, sharing);
-    Map<String, PeerHandler> handlers = late.handlers(identity, replicator, replica, format);
+    Map<String, PeerHandler> handlers = late.handlers(identity, replicator, replica);
     SettingsWatch settings = settings(store);
     addAll(handlers, donor.handlers(), readings.handlers(), schemas.handlers(), first.handlers());
     addAll(handlers, MirrorSurvey.handlers(replicator), KeySpreading.handlers(store, replicator));
@@ -159,7 +157,7 @@ final class Assembly {
     enter(raft, first, prepared.content());
     claim.begun();
     directory.address(config.member().address());
-    PeerWatch peers = parts.add(new PeerWatch(raft, self, identity, format));
+    PeerWatch peers = parts.add(new PeerWatch(raft, self, identity));
     late.peers().complete(peers);
     dealer.compareClocks(peers::clocksAhead);
     Primaries primaries = availability.start(raft, meters);
@@ -181,17 +179,6 @@ final class Assembly {
                     store.settings().map(ClusterSettings::defaults).orElse(SharedOptions.DEFAULT)),
             store::settings,
             store.policy()::present));
-  }
-
-  /** The only founder of a cluster has no other member to ask. */
-  private static ClusterFormat format(Prepared prepared, NodeDirectory directory) {
-    ClusterFormat format = new ClusterFormat(prepared.identity().getFormat(), directory::format);
-    if (!prepared.joining()
-        && prepared.members().size() == 1
-        && prepared.store().state().position() < 0) {
-      format.follow(ClusterFormat.SUPPORTED);
-    }
-    return format;
   }
 
   private RaftNode openRaft(RaftOptions options, Replicator replicator) throws IOException {
@@ -314,9 +301,7 @@ final class Assembly {
             opened.rows().keep(agreed, take);
           }
           takePart(raft, first, agreed);
-          if (!opened.prepared().joining()) {
-            node.peers().awaitFormat().join(); // no node of this version repairs rows of format 5
-          }
+
           node.replicator().start(raft, () -> leadsOrderLog(raft));
           opened.rows().allowWritesLater(failed);
           later.forEach(Runnable::run);

@@ -64,7 +64,7 @@ record DirectoryAssembly(NodeConfig config, Parts parts, Consumer<Throwable> fai
     member.takePart(
         raft,
         () -> {
-          directory.start(raft, member.format, links::to, application(primaries, availability));
+          directory.start(raft, links::to, application(primaries, availability));
           archive.start();
         });
     DirectoryData data =
@@ -95,12 +95,9 @@ record DirectoryAssembly(NodeConfig config, Parts parts, Consumer<Throwable> fai
       MemberAssembly member, ReplicatedDirectory directory) {
     NodeIdentity identity = member.start.identity();
     Map<String, PeerHandler> handlers = new HashMap<>(directory.handlers());
+    handlers.putAll(PeerCalls.handlers(identity, directory, member::standing, member::introduced));
     handlers.putAll(
-        PeerCalls.handlers(
-            identity, directory, member::standing, member::introduced, member.format));
-    handlers.putAll(
-        MembershipCalls.handlers(
-            identity, member.lateRaft, member.latePeers, directory, member.format));
+        MembershipCalls.handlers(identity, member.lateRaft, member.latePeers, directory));
     handlers.putAll(WitnessCalls.ofServer(member.lateRaft, directory));
     return handlers;
   }

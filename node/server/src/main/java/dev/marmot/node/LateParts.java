@@ -5,7 +5,6 @@ import dev.marmot.node.control.handler.NodeControl;
 import dev.marmot.node.control.handler.NodeHealth;
 import dev.marmot.node.discovery.RollCall;
 import dev.marmot.node.feed.TurnDealer;
-import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.peer.MembershipCalls;
 import dev.marmot.node.peer.PeerCalls;
 import dev.marmot.node.peer.PeerCalls.Standing;
@@ -42,13 +41,11 @@ record LateParts(
   }
 
   /** What this node answers about itself and its place in the cluster. */
-  Map<String, PeerHandler> handlers(
-      NodeIdentity identity, Replicator replicator, Replica replica, ClusterFormat format) {
+  Map<String, PeerHandler> handlers(NodeIdentity identity, Replicator replicator, Replica replica) {
     Map<String, PeerHandler> handlers =
         new HashMap<>(
-            PeerCalls.handlers(
-                identity, replica, () -> standing(replicator), this::introduced, format));
-    handlers.putAll(MembershipCalls.handlers(identity, raft, peers, replica, format));
+            PeerCalls.handlers(identity, replica, () -> standing(replicator), this::introduced));
+    handlers.putAll(MembershipCalls.handlers(identity, raft, peers, replica));
     handlers.putAll(WitnessCalls.ofServer(raft, replica));
     return handlers;
   }

@@ -6,7 +6,6 @@ import dev.marmot.node.control.handler.MemberHealth;
 import dev.marmot.node.discovery.Rediscovery;
 import dev.marmot.node.discovery.RollCall;
 import dev.marmot.node.feed.TurnDealer;
-import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.history.HistoryRecorder;
 import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.node.join.Registrar;
@@ -16,6 +15,7 @@ import dev.marmot.node.peer.PeerWatch;
 import dev.marmot.node.start.Admission;
 import dev.marmot.node.start.FirstStart;
 import dev.marmot.node.start.MemberStart;
+import dev.marmot.node.upgrade.Upgrade;
 import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.proto.v1.NodeSummary;
 import dev.marmot.raft.NodeId;
@@ -44,7 +44,7 @@ import java.util.function.Supplier;
 final class MemberAssembly {
   final NodeDirectory directory;
   final MemberStart start;
-  final ClusterFormat format;
+
   final TurnDealer dealer;
   final Registrar registrar;
 
@@ -73,11 +73,12 @@ final class MemberAssembly {
     this.failed = failed;
     this.registrar = parts.add(new Registrar(config));
     this.directory = parts.add(NodeDirectory.open(config.raft().directory()));
+    new Upgrade(config, directory).run(progress);
     this.start = MemberStart.prepare(config, directory, progress);
     progress.accept("opening the raft logs");
-    this.format = new ClusterFormat(start.identity().getFormat(), directory::format);
+
     this.dealer = new TurnDealer(config, start.identity().getCluster(), lateRaft);
-    this.first = new FirstStart(start.content(), this::position, format, failed);
+    this.first = new FirstStart(start.content(), this::position, failed);
   }
 
   /**
@@ -110,12 +111,7 @@ final class MemberAssembly {
                 handlers)
             .withRetention(config.retained()::logs)
             .withLargeEntries(identity.getFromFormatOne())
-            .withTrust(
-                config
-                    .security()
-                    .trust()
-                    .except(node -> removed.test(node.value()))
-                    .inFormat(identity.getFormat()));
+            .withTrust(config.security().trust().except(node -> removed.test(node.value())));
     RaftNode raft =
         parts.add(
             registrar.open(
@@ -152,7 +148,7 @@ final class MemberAssembly {
 
   /** Joins if it has to, and watches the other nodes. */
   MemberHealth watch(RaftNode raft, MemberData data, HistoryRecorder history) {
-    PeerWatch peers = parts.add(new PeerWatch(raft, config.self(), start.identity(), format));
+    PeerWatch peers = parts.add(new PeerWatch(raft, config.self(), start.identity()));
     latePeers.complete(peers);
     dealer.compareClocks(peers::clocksAhead);
     List<Supplier<Optional<String>>> obstacles = new ArrayList<>(List.of(first::state));

@@ -21,9 +21,4 @@ record Misfits(BooleanSupplier everReady, Consumer<String> warn, Consumer<Throwa
   public void leftOut(String why) {
     failed.accept(new RemovedException(why));
   }
-
-  @Override
-  public void outdated(String why) {
-    failed.accept(new IllegalStateException("cannot continue: " + why));
-  }
 }

@@ -7,6 +7,7 @@ import dev.marmot.node.discovery.Discovery;
 import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.node.primary.Primaries;
 import dev.marmot.node.start.FromStore;
+import dev.marmot.node.upgrade.RemovedOptions;
 import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.DrainRequest;
 import dev.marmot.raft.Failures;
@@ -63,6 +64,11 @@ public final class Node implements RunningNode {
       parts.close();
       throw e;
     }
+  }
+
+  /** Call it before a node's configuration file is read; see {@link RemovedOptions}. */
+  public static void upgradeConfiguration(Path file) throws IOException {
+    RemovedOptions.dropFrom(file);
   }
 
   private ControlPlane assemble(NodeConfig config, Consumer<String> progress) throws IOException {

@@ -2,7 +2,6 @@ package dev.marmot.node;
 
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.NodeConfig.SchemaMode;
-import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.node.replication.Replicator;
 import dev.marmot.node.replication.SchemaHold;
@@ -18,7 +17,7 @@ import java.util.function.Predicate;
 
 /** What the options of a node mean for its replication and its raft logs. Immutable. */
 record ProtocolSettings(NodeConfig config, Prepared prepared) {
-  Replicator replicator(ClusterFormat format) {
+  Replicator replicator() {
     Replicator replicator =
         new Replicator(
             config.self().value(),
@@ -27,11 +26,7 @@ record ProtocolSettings(NodeConfig config, Prepared prepared) {
             OriginOptions.DEFAULT
                 .withInlineLimit(config.replication().inlineLimit())
                 .withMostRows(config.replication().maxChangeSetRows())
-                .withWhole(
-                    config
-                        .replication()
-                        .whole()
-                        .orElse(prepared.identity().getWholeTransactions())),
+                .withWhole(config.replication().whole()),
             ApplierOptions.DEFAULT
                 .withMaxHold(config.replication().maxApply())
                 .withPatience(config.replication().applyWait()));
@@ -60,12 +55,7 @@ record ProtocolSettings(NodeConfig config, Prepared prepared) {
                 handlers)
             .withRetention(config.retained()::logs)
             .withLargeEntries(prepared.identity().getFromFormatOne())
-            .withTrust(
-                config
-                    .security()
-                    .trust()
-                    .except(removed)
-                    .inFormat(prepared.identity().getFormat()));
+            .withTrust(config.security().trust().except(removed));
     return prepared.joining() ? options.joining() : options;
   }
 }

@@ -54,11 +54,8 @@ record WitnessAssembly(NodeConfig config, Parts parts, Consumer<Throwable> faile
   private Map<String, PeerHandler> handlers(MemberAssembly member) throws IOException {
     NodeIdentity identity = member.start.identity();
     Map<String, PeerHandler> handlers =
-        new HashMap<>(
-            PeerCalls.witnessHandlers(
-                identity, member::standing, member::introduced, member.format));
-    handlers.putAll(
-        WitnessCalls.ofWitness(identity, member.lateRaft, member.latePeers, member.format));
+        new HashMap<>(PeerCalls.witnessHandlers(identity, member::standing, member::introduced));
+    handlers.putAll(WitnessCalls.ofWitness(identity, member.lateRaft, member.latePeers));
     handlers.putAll(
         LeaseCalls.ofWitness(
             new LeaseVoter(config.availability().election().lease(), () -> WriterTerm.NONE)));

@@ -9,7 +9,6 @@ import dev.marmot.sqlite.db.OwnTable;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.db.Statements;
-import dev.marmot.sqlite.hooks.OlderTexts;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -88,7 +87,7 @@ public final class Bookkeeping implements AutoCloseable {
   /** Makes the tables where they are missing, and this file's identity. In a transaction. */
   public static void create(Connection connection, RandomGenerator random) throws SQLException {
     createTables(connection);
-    OlderTexts.rewrite(connection);
+
     try (Query query =
         new Query(connection, "INSERT OR IGNORE INTO main.__marmot_state VALUES(0,0,-1,?1,0,-1)")) {
       if (query.bind(1, random.nextLong()).update() > 0) {

@@ -89,9 +89,7 @@ public final class Mirror implements FeedStore, AutoCloseable {
     this.omitsIndexes = SpareIndexes.areOmitted(connection);
     this.connection = connection;
     this.spool = new Spool(connection, options.clock());
-    if (FormatFiveSpool.isIn(connection)) {
-      change("convert the spool of the feed", () -> FormatFiveSpool.convert(connection, spool));
-    }
+
     this.file = file;
     this.options = options;
 
@@ -108,7 +106,7 @@ public final class Mirror implements FeedStore, AutoCloseable {
     boolean decided =
         Statements.number(connection, "SELECT 1 FROM sqlite_schema WHERE name='__marmot__decision'")
             != 0;
-    if (!decided || FormatFiveSpool.isIn(connection)) {
+    if (!decided) {
       Statements.execute(connection, "DROP TABLE IF EXISTS __marmot__decision_floor");
     }
     Statements.execute(

@@ -15,7 +15,7 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /** Cuts what happens at one position into pieces of bounded size. Confined to one thread. */
-final class PieceCutter {
+public final class PieceCutter {
   private final FeedPiece head;
   private final Consumer<FeedPiece> pieces;
   private final List<RowImage> images = new ArrayList<>();
@@ -23,7 +23,7 @@ final class PieceCutter {
   private final Map<String, Long> usedKeys = new TreeMap<>();
   private long bytes;
 
-  PieceCutter(long position, int origin, long millis, Consumer<FeedPiece> pieces) {
+  public PieceCutter(long position, int origin, long millis, Consumer<FeedPiece> pieces) {
     this.head =
         FeedPiece.newBuilder().setPosition(position).setOrigin(origin).setMillis(millis).build();
     this.pieces = pieces;
@@ -76,7 +76,7 @@ final class PieceCutter {
     return !usedKeys.isEmpty();
   }
 
-  void end() {
+  public void end() {
     cut(true);
   }
 

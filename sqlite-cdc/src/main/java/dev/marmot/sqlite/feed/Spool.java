@@ -15,7 +15,7 @@ import java.time.InstantSource;
  * The pieces of the feed, in a table of the mirror, so that they are committed with its rows.
  * Confined to the thread of its connection.
  */
-final class Spool {
+public final class Spool {
   /** A piece knows how many bytes were ever written before it, so nothing has to be summed up. */
   private static final String END =
       "ifnull((SELECT start+length(piece) FROM __marmot__feed ORDER BY start DESC LIMIT 1),0)";
@@ -25,7 +25,7 @@ final class Spool {
   private final Query add;
   private final Query has;
 
-  Spool(Connection connection, InstantSource clock) throws SQLException {
+  public Spool(Connection connection, InstantSource clock) throws SQLException {
     this.connection = connection;
     this.clock = clock;
     this.add = new Query(connection, "INSERT INTO __marmot__feed VALUES(" + END + ",?1,?2,?3)");
@@ -33,7 +33,7 @@ final class Spool {
   }
 
   /** Gives a file an empty one, unless it has one. */
-  static void create(Connection connection) throws SQLException {
+  public static void create(Connection connection) throws SQLException {
     Statements.execute(
         connection,
         "CREATE TABLE IF NOT EXISTS __marmot__feed(start INTEGER PRIMARY KEY, position, written, piece)");
@@ -58,7 +58,7 @@ final class Spool {
     }
   }
 
-  void add(FeedPiece piece) {
+  public void add(FeedPiece piece) {
     try {
       add.bind(1, piece.getPosition())
           .bind(2, clock.millis())
@@ -77,7 +77,7 @@ final class Spool {
     }
   }
 
-  static FeedPiece parse(byte[] bytes) {
+  public static FeedPiece parse(byte[] bytes) {
     try {
       return FeedPiece.parseFrom(bytes);
     } catch (InvalidProtocolBufferException e) {

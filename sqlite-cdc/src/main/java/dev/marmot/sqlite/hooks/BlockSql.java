@@ -13,7 +13,7 @@ import java.util.List;
  * procedures (docs/internals/sqlite.md#key-blocks). Each insert of the application compiles them,
  * so every subquery counts. Pure functions.
  */
-final class BlockSql {
+public final class BlockSql {
   private static final String INSERT = "__marmot__insert";
   private static final String MOVE = "__marmot__move";
 
@@ -41,9 +41,9 @@ final class BlockSql {
           .formatted(BlockTable.NAME, BlockRule.LAST, "max(seq,NEW.k)");
 
   /** A view or trigger, with the columns of {@code sqlite_schema}. */
-  record Shared(String type, String name, String table, String sql) {}
+  public record Shared(String type, String name, String table, String sql) {}
 
-  static final List<Shared> OBJECTS =
+  public static final List<Shared> OBJECTS =
       List.of(
           view(INSERT, "rootpage AS tbl,rootpage AS k,rootpage AS done"),
           view(MOVE, "name,rootpage AS seq"),

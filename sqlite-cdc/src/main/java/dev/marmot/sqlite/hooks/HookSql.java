@@ -25,7 +25,7 @@ import java.util.stream.Stream;
  * displaces.
  */
 public final class HookSql {
-  static final String LOG = "__marmot_change_log";
+  public static final String LOG = "__marmot_change_log";
 
   /** Added to a table's number in the change log: Marmot sends the row, no application wrote it. */
   public static final long RESENT = 1L << 40;
@@ -72,7 +72,7 @@ public final class HookSql {
   public static final String HAS_ROWID_MARK = "(mark>>29 IN (-7,-6))";
 
   /** The {@code mark} of the key that an update has left. The new key is logged just before it. */
-  static final String MOVED_MARK = "(random()>>35)-" + (15L << 28);
+  public static final String MOVED_MARK = "(random()>>35)-" + (15L << 28);
 
   /** Whether a mark is of that range, which lies just below that of {@link #ROWID_MARK}. */
   public static boolean isMoved(long mark) {
@@ -257,7 +257,7 @@ public final class HookSql {
     return Sql.quote(table.name());
   }
 
-  static String name(long id, String suffix) {
+  public static String name(long id, String suffix) {
     return Sql.OWN_PREFIX + id + "_" + suffix;
   }
 }

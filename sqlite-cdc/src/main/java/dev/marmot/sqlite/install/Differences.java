@@ -218,11 +218,7 @@ final class Differences implements AutoCloseable {
                 + ".__marmot_conflict WHERE id IN (SELECT id FROM "
                 + MISSING_CONFLICTS
                 + ") ORDER BY id")) {
-      int added = query.update();
-      if (added > 0) {
-        ConflictKeys.upgrade(connection); // the donor may run an earlier release
-      }
-      return added;
+      return query.update();
     }
   }
 

@@ -23,7 +23,7 @@ public final class ConflictKeys {
    * Finds an entry by {@link #IDENTITY}. The index has the table's name between position and key,
    * so the query visits each name that occurs at the position.
    */
-  static final String SAME =
+  public static final String SAME =
       "SELECT id FROM main.__marmot_conflict WHERE position=?1 AND tbl IN ("
           + "WITH RECURSIVE names(name) AS ("
           + "SELECT min(tbl) FROM main.__marmot_conflict WHERE position=?1 UNION ALL"
@@ -67,39 +67,5 @@ public final class ConflictKeys {
   public static List<ConflictHead> lackingOrOutranked(
       Connection connection, List<ConflictHead> heads) throws SQLException {
     return lacking(connection, heads, ConflictHead::winningOrigin);
-  }
-
-  /** Rewrites the keys that an earlier release stored and removes duplicates. In a transaction. */
-  public static void upgrade(Connection connection) throws SQLException {
-    List<Long> ids = new ArrayList<>();
-    try (Query old =
-        new Query(
-            connection,
-            "SELECT id FROM main.__marmot_conflict WHERE length(k)<>9 OR k<x'ff' ORDER BY id")) {
-      old.forEach(row -> ids.add(row.number(0)));
-    }
-    try (Query read =
-            new Query(
-                connection,
-                "SELECT position,image,reason,losing_origin FROM main.__marmot_conflict WHERE id=?1");
-        Query rekey =
-            new Query(
-                connection,
-                "UPDATE main.__marmot_conflict SET k=?2 WHERE id=?5 AND NOT EXISTS(" + SAME + ")");
-        Query delete = new Query(connection, "DELETE FROM main.__marmot_conflict WHERE id=?1")) {
-      for (long id : ids) {
-        read.bind(1, id)
-            .forEach(
-                row ->
-                    rekey
-                        .bind(1, row.number(0))
-                        .bind(2, of(Images.of(row.bytes(1))))
-                        .bind(3, row.text(2))
-                        .bind(4, row.number(3)));
-        if (rekey.bind(5, id).update() == 0) {
-          delete.bind(1, id).update();
-        }
-      }
-    }
   }
 }

@@ -8,7 +8,7 @@ import dev.marmot.sqlite.schema.Sql;
 import java.util.List;
 
 /** How images and keys stand in the tables of this package. Pure functions. */
-final class Images {
+public final class Images {
   private Images() {}
 
   static byte[] bytes(RowImage image) {
@@ -19,7 +19,7 @@ final class Images {
     return ChangeSetCodec.encode(images);
   }
 
-  static RowImage of(byte[] bytes) {
+  public static RowImage of(byte[] bytes) {
     return ChangeSetCodec.decode(bytes).get(0);
   }
 

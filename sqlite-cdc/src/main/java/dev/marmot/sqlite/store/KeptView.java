@@ -212,7 +212,7 @@ public final class KeptView {
     return retention.map(archive -> archive.notRemoved(lacking)).orElse(lacking);
   }
 
-  /** Whole entries, filtered likewise: the heads of an earlier release never match. */
+  /** Whole entries, filtered likewise. */
   public List<Conflict> unknownConflicts(List<Conflict> theirs) {
     List<ConflictHead> heads = new ArrayList<>();
     for (Conflict one : theirs) {

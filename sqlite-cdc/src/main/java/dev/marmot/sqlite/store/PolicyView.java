@@ -8,7 +8,6 @@ import dev.marmot.sqlite.patch.MergePolicy;
 import dev.marmot.sqlite.patch.MirrorLink;
 import dev.marmot.sqlite.patch.PolicyRule;
 import dev.marmot.sqlite.schema.DatabaseSchema;
-import dev.marmot.sqlite.schema.DeclaredColumns;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.Connection;
@@ -60,19 +59,6 @@ public final class PolicyView {
               }
               return lines;
             });
-  }
-
-  /** Whether a node of format 5 would ignore a policy with this rule, or read it differently. */
-  public boolean needsFormatSix(PolicyRule rule) {
-    if (rule.kind() != PolicyRule.Kind.COUNTER) {
-      return rule.kind() == PolicyRule.Kind.KEEP
-          || rule.kind() == PolicyRule.Kind.DISPOSABLE
-          || rule.kind() == PolicyRule.Kind.CASCADE;
-    }
-    String table = rule.table().orElseThrow();
-    DeclaredColumns declared =
-        file.sides().status().read("check the merge policy", in -> DeclaredColumns.read(in, table));
-    return rule.columns().stream().anyMatch(declared::isNumeric);
   }
 
   private static Optional<String> problem(

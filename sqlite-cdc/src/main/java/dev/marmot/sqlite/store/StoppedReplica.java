@@ -23,9 +23,9 @@ import java.util.Optional;
  */
 public record StoppedReplica(
     ReplicaState state, Optional<String> cluster, boolean mustInstall, long pending) {
-  /** Why a command cannot use a file or directory of the first release, and what to do. */
-  public static final String FORMAT_ONE =
-      "it has storage format 1; start the node once with `marmot run`, which migrates it without"
+  /** Why a command cannot use a file or directory of another format, and what to do. */
+  public static final String OTHER_FORMAT =
+      "it has another format; start the node once with `marmot run`, which upgrades it without"
           + " a quorum, then stop the node and repeat this command";
 
   private static final Duration LOCK_WAIT = Duration.ofSeconds(2);
@@ -44,7 +44,7 @@ public record StoppedReplica(
         return Optional.empty();
       }
       if (hasFormatOne(connection)) {
-        throw new DatabaseFileException("cannot read " + database + ": " + FORMAT_ONE);
+        throw new DatabaseFileException("cannot read " + database + ": " + OTHER_FORMAT);
       }
       ReplicaState state = Bookkeeping.load(connection);
       return Optional.of(

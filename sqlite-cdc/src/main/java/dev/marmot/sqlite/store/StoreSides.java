@@ -31,7 +31,6 @@ import dev.marmot.sqlite.hooks.IncrementSql;
 import dev.marmot.sqlite.hooks.KeyBlocks;
 import dev.marmot.sqlite.hooks.StandbyTrigger;
 import dev.marmot.sqlite.install.SqliteInstall;
-import dev.marmot.sqlite.kept.ConflictKeys;
 import dev.marmot.sqlite.patch.BeforeImages;
 import dev.marmot.sqlite.patch.MergePolicy;
 import dev.marmot.sqlite.schema.DatabaseSchema;
@@ -160,7 +159,7 @@ record StoreSides(
         () -> {
           boolean before = Bookkeeping.exists(connection);
           Bookkeeping.create(connection, new SecureRandom());
-          ConflictKeys.upgrade(connection);
+
           return before;
         });
   }

@@ -83,6 +83,7 @@ public final class FormatOneFile {
       convertChangeLog();
     }
     Bookkeeping.create(connection, new SecureRandom());
+    OlderTexts.rewrite(connection);
     convertImages(OwnTable.PARKED, (image, key) -> key);
     convertImages(
         OwnTable.HELD,

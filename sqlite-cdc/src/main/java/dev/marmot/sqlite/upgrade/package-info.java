@@ -1,5 +1,5 @@
 /**
- * Converts what a release of format 1 stored in the SQLite file and in its change sets
+ * Converts what earlier releases stored in the SQLite file and in its change sets
  * (docs/reference/formats.md#releases).
  */
 @NullMarked

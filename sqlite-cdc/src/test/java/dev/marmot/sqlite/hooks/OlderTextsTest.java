@@ -3,7 +3,7 @@ package dev.marmot.sqlite.hooks;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.marmot.sqlite.bookkeeping.Bookkeeping;
-import dev.marmot.sqlite.db.OwnTable;
+import dev.marmot.sqlite.upgrade.FileUpgrade;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
@@ -40,7 +40,7 @@ class OlderTextsTest {
   @Test
   void newFile_hasOnlyTypedColumnsWithoutDefaults() throws SQLException {
     try (TestFile test = TestFile.hooked(directory.resolve("t.db"), TABLE)) {
-      Bookkeeping.create(test.connection, new Random(1));
+      FileUpgrade.convert(test.connection);
 
       assertThat(test.query("SELECT name FROM pragma_table_info('__marmot_note')")).contains("k2");
       assertThat(untypedOrWithDefault(test)).isEmpty();
@@ -53,7 +53,7 @@ class OlderTextsTest {
       assertThat(untypedOrWithDefault(test)).hasSize(9);
       List<String> logged = test.query("SELECT seq||' '||mark||' '||k0 FROM __marmot_change_log");
 
-      Bookkeeping.create(test.connection, new Random(1));
+      FileUpgrade.convert(test.connection);
 
       assertThat(untypedOrWithDefault(test)).isEmpty();
       assertThat(test.install(true).changed()).isFalse();
@@ -68,13 +68,11 @@ class OlderTextsTest {
   @Test
   void releasedFile_theRewriteIsNotTakenForAMigration() throws SQLException {
     try (TestFile test = TestFile.plain(directory.resolve("t.db"), RELEASED)) {
-      for (OwnTable table : OwnTable.ofBookkeeping()) {
-        table.create(test.connection);
-      }
+      Bookkeeping.create(test.connection, new Random(1));
       test.execute(
           "INSERT INTO __marmot_schema(cookie) SELECT schema_version FROM pragma_schema_version");
 
-      OlderTexts.rewrite(test.connection);
+      FileUpgrade.convert(test.connection);
 
       assertThat(test.query("SELECT cookie FROM __marmot_schema"))
           .isEqualTo(test.query("PRAGMA schema_version"));
@@ -94,7 +92,7 @@ class OlderTextsTest {
             .replace("plain(id INTEGER PRIMARY KEY)", "plain(id INTEGER PRIMARY KEY, e UNIQUE)")
             .replace("plain VALUES(1)", "plain VALUES(1,'a')");
     try (TestFile test = TestFile.plain(directory.resolve("t.db"), released + older)) {
-      Bookkeeping.create(test.connection, new Random(1));
+      FileUpgrade.convert(test.connection);
 
       assertThat(test.install(true).changed()).isFalse();
       assertThat(test.logOf("REPLACE INTO plain VALUES(2,'a')"))

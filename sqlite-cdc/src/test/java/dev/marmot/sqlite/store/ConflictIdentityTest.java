@@ -8,6 +8,7 @@ import dev.marmot.sqlite.Conflict.Reason;
 import dev.marmot.sqlite.InstallTransaction;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.StagedReplica;
+import dev.marmot.sqlite.upgrade.FileUpgrade;
 import java.sql.SQLException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -67,7 +68,7 @@ final class ConflictIdentityTest extends WithReplicas {
   }
 
   @Test
-  void duplicatesOfAnEarlierRelease_areRemoved_atStartAndFromSnapshots() throws SQLException {
+  void duplicatesOfAnEarlierRelease_areRemoved_byTheUpgrade() throws SQLException {
     Replica old = open(1, TABLE);
     Replica b = open(2, TABLE);
     log(b, twoRows(old).subList(0, 1));
@@ -78,8 +79,9 @@ final class ConflictIdentityTest extends WithReplicas {
             + "x'0000000000000002'),losing_origin,winning_origin,position,reason,image"
             + " FROM __marmot_conflict");
 
-    unite(b, old);
+    FileUpgrade.run(old.file);
     old.reopen();
+    unite(b, old);
 
     assertThat(b.query(COUNT)).isEqualTo("2");
     assertThat(old.query("SELECT count(*),max(id) FROM __marmot_conflict")).isEqualTo("2|2");

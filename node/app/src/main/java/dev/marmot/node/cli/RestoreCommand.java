@@ -96,8 +96,7 @@ final class RestoreCommand extends ReplyCommand {
     } else if (!yes) {
       question.confirm("Restore this on all servers?");
     }
-    // Earlier releases name no cluster, and take no acknowledgement.
-    boolean acknowledges = !plan.getCluster().isEmpty() && !undo;
+    boolean acknowledges = !undo;
     RestoreReply done =
         confirm(
             RestoreRequest.newBuilder()

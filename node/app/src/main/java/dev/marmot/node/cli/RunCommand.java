@@ -1,5 +1,6 @@
 package dev.marmot.node.cli;
 
+import dev.marmot.node.Node;
 import dev.marmot.node.RunningNode;
 import dev.marmot.node.config.ExecConfig;
 import dev.marmot.node.config.NodeConfig;
@@ -19,8 +20,10 @@ import dev.marmot.node.units.Booleans;
 import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.SaveSnapshotRequest;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -70,6 +73,11 @@ final class RunCommand implements Callable<Integer> {
 
   private void start(Map<String, String> options, Runnable listening)
       throws IOException, InterruptedException {
+    Optional<Path> file =
+        Settings.file(new InstalledNode(environment).complete(options), environment.variables());
+    if (file.isPresent()) {
+      Node.upgradeConfiguration(file.get());
+    }
     Map<String, String> values = settings(options).values();
     if (savesSnapshot(values)) {
       values.remove(ExecConfig.OPTION);

@@ -33,7 +33,9 @@ final class StatusTable {
     status.getReasonsList().stream().findFirst().ifPresent(why -> text.append(": ").append(why));
     text.append('\n');
     TextTable facts =
-        new TextTable().row("  version", status.getVersion()).row("  format", format(status));
+        new TextTable()
+            .row("  version", status.getVersion())
+            .row("  format", formatNumber(status.getClusterFormat()));
     if (status.hasToleratedFailures()) {
       facts.row("  tolerates", tolerance(status));
       untried(status).ifPresent(nodes -> facts.row("  untried", nodes));
@@ -186,14 +188,7 @@ final class StatusTable {
     }
   }
 
-  private static String format(StatusReply status) {
-    int format = status.getClusterFormat();
-    boolean upgrading =
-        status.getMembersList().stream().anyMatch(member -> member.getSupportedFormat() > format);
-    return formatNumber(format) + (upgrading ? " until all members report a newer one" : "");
-  }
-
-  /** A node that is starting, or of format 2, reports none. */
+  /** A node that is starting reports none. */
   private static String formatNumber(int format) {
     return format == 0 ? "-" : Integer.toString(format);
   }

@@ -1,8 +1,6 @@
 package dev.marmot.node.cli;
 
 import dev.marmot.node.config.StateDirectory;
-import dev.marmot.node.control.ControlException;
-import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.trust.JoinToken;
 import dev.marmot.proto.v1.CreateTokenReply;
 import dev.marmot.proto.v1.CreateTokenRequest;
@@ -58,11 +56,7 @@ final class TokenCommand {
               .setTtlMillis(Numbers.duration("ttl", ttl).toMillis())
               .build();
       CreateTokenReply reply = node().change(stub -> stub.createToken(request));
-      if (reply.getWitness() != witness) {
-        throw new ControlException(
-            Kind.FAILED,
-            "cannot create a token for a witness: the node runs an older version; restart it");
-      }
+
       Map<String, String> local = new InstalledNode(environment).options();
       Map<String, String> options =
           reply.getServersList().contains(local.getOrDefault("advertise", "")) ? local : Map.of();

@@ -187,7 +187,7 @@ class ReadOnlyCommandsTest {
     Map<String, String> before = FileStates.of(directory);
 
     assertThat(marmot(line, database)).isEqualTo(1);
-    assertThat(output.toString()).contains("it has storage format 1", "`marmot run`");
+    assertThat(output.toString()).contains("it has another format", "`marmot run`");
     assertThat(FileStates.of(directory)).isEqualTo(before);
   }
 

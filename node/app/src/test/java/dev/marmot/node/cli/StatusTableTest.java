@@ -23,16 +23,16 @@ class StatusTableTest {
   }
 
   @Test
-  void duringAnUpgrade_eachVersionAndTheFormatInUseAreShown() {
+  void eachVersionAndTheFormatAreShown() {
     String text =
         StatusTable.render(
             StatusReply.newBuilder()
-                .setClusterFormat(2)
+                .setClusterFormat(3)
                 .addMembers(member(2, 5).toBuilder().setVersion("1.0.0").setSupportedFormat(3))
                 .addMembers(member(3, 5))
                 .build());
     assertThat(text)
-        .containsPattern("format +2 until all members report a newer one")
+        .containsPattern("format +3")
         .containsPattern("n2 +beta +yes +5 +1.0.0 +3 ")
         .containsPattern("n3 +beta +yes +5 +- +- ");
   }

@@ -118,10 +118,10 @@ public record NodeConfig(
     return all;
   }
 
-  /** Missing authentication, certificates that expire soon, and files that became unusable. */
+  /** Certificates that expire soon, and files that became unusable. */
   public List<String> warnings(Instant now) {
     List<String> warnings = new ArrayList<>();
-    notes.stream().filter(KeptDefaults.UNAUTHENTICATED::equals).forEach(warnings::add);
+
     certificates()
         .forEach(
             (option, end) -> KeyedCertificate.warning(option, end, now).ifPresent(warnings::add));
@@ -193,7 +193,7 @@ public record NodeConfig(
    *
    * @param inlineLimit payloads below this many bytes travel inside the order log; 0: never
    * @param maxChangeSetRows rows up to which what was committed together stays together
-   * @param whole whether larger transactions are applied at once; empty: as the directory records
+   * @param whole whether larger transactions are applied at once
    * @param maxApply how long applying should hold the write lock at most
    * @param applyWait how long changes of other nodes wait at most for a pause of the application
    * @param maxRowBytes larger rows are not sent
@@ -210,7 +210,7 @@ public record NodeConfig(
   public record ReplicationConfig(
       int inlineLimit,
       int maxChangeSetRows,
-      Optional<Boolean> whole,
+      boolean whole,
       Duration maxApply,
       Duration applyWait,
       int maxRowBytes,

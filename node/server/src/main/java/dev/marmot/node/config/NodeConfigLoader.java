@@ -10,7 +10,6 @@ import dev.marmot.node.units.Durations;
 import dev.marmot.node.units.Lists;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
-import dev.marmot.sqlite.FileFaults;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.schema.TablePatterns;
@@ -61,11 +60,8 @@ public final class NodeConfigLoader {
 
   private final ConfigValues values;
 
-  private final KeptDefaults kept;
-
-  private NodeConfigLoader(Map<String, String> options, KeptDefaults kept) {
+  private NodeConfigLoader(Map<String, String> options) {
     this.values = new ConfigValues(options);
-    this.kept = kept;
   }
 
   /**
@@ -76,21 +72,7 @@ public final class NodeConfigLoader {
    * @throws InvalidConfigException with all faults
    */
   public static NodeConfig load(Map<String, String> options, Map<String, String> environment) {
-    KeptDefaults kept = new NodeConfigLoader(options, KeptDefaults.NONE).keptDefaults(environment);
-    Map<String, String> complete = kept.complete(options);
-    return new NodeConfigLoader(complete, kept).combine(complete, environment);
-  }
-
-  /** None if the options name no directory; {@link #combine} reports why. */
-  private KeptDefaults keptDefaults(Map<String, String> environment) {
-    Optional<Path> directory = directory(self(environment), database());
-    try {
-      return directory.isPresent() ? KeptDefaults.read(directory.get()) : KeptDefaults.NONE;
-    } catch (IOException e) {
-      String problem = "cannot read the defaults of this node: " + FileFaults.advice(e);
-      throw new InvalidConfigException(
-          List.of(new ConfigFault("raft-path", problem, directory.orElseThrow().toString())));
-    }
+    return new NodeConfigLoader(options).combine(options, environment);
   }
 
   private Optional<Path> directory(Optional<NodeId> self, Optional<Path> database) {
@@ -107,7 +89,7 @@ public final class NodeConfigLoader {
     String cluster = values.read("cluster", NodeConfigLoader::cluster).orElse(DEFAULT_CLUSTER);
     MemberOptions members = new MemberOptions(values, self);
     Address bind = members.bind();
-    SecurityOptions security = new SecurityOptions(values, environment, kept.insecure());
+    SecurityOptions security = new SecurityOptions(values, environment);
     PaneConfig pane = security.pane(pane(bind));
     PeerSecurity peers = security.peers(self, bind);
     int shards = values.number("shards", DEFAULT_SHARDS, 1, MOST_SHARDS);
@@ -251,9 +233,9 @@ public final class NodeConfigLoader {
 
   private ReplicationConfig replication() {
     return new ReplicationConfig(
-        inlineLimit(),
+        values.bytes("inline-limit", 1, DEFAULT_INLINE_LIMIT, 0, MOST_INLINE_BYTES),
         values.number("max-change-set-rows", DEFAULT_MAX_CHANGE_SET_ROWS, 100, 1_000_000),
-        values.word("large-transactions", "whole", "split").map("whole"::equals),
+        values.word("large-transactions", "whole", "split").orElse("whole").equals("whole"),
         values.millis("max-apply-millis", DEFAULT_MAX_APPLY_MILLIS, 5, 60_000),
         values.millis("apply-wait-millis", DEFAULT_APPLY_WAIT_MILLIS, 0, 1_000),
         values.bytes("max-row-bytes", 1, DEFAULT_MAX_ROW_BYTES, LEAST_ROW_BYTES, MOST_ROW_BYTES),
@@ -267,13 +249,6 @@ public final class NodeConfigLoader {
         values.read("verify-every", Durations::parseOrZero).orElse(DEFAULT_VERIFY_EVERY),
         values.list("load-extension", NodeConfigLoader::path),
         values.word("version-dependent-tables", "refuse", "replicate").map("replicate"::equals));
-  }
-
-  /** Format 1 accepted up to 1 MiB. The limit only chooses a route, so a lower one is harmless. */
-  private int inlineLimit() {
-    int most = kept.any() ? 1 << 20 : MOST_INLINE_BYTES;
-    return Math.min(
-        MOST_INLINE_BYTES, values.bytes("inline-limit", 1, DEFAULT_INLINE_LIMIT, 0, most));
   }
 
   private static Duration hold(String text) {

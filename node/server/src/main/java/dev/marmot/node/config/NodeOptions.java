@@ -238,7 +238,7 @@ public final class NodeOptions {
         spec,
         "large-transactions",
         "whole|split",
-        "How other nodes apply this node's large transactions: at once, or in parts with short write locks. Default whole, unless an upgrade has kept split.");
+        "How other nodes apply this node's large transactions: at once, or in parts with short write locks. Default whole.");
     value(
         spec,
         "max-row-bytes",

@@ -23,11 +23,10 @@ final class SecurityOptions {
   private final ConfigValues values;
   private final Map<String, String> environment;
 
-  private final boolean insecureByDefault;
   private final List<String> notes = new ArrayList<>();
 
-  SecurityOptions(ConfigValues values, Map<String, String> environment, boolean insecureByDefault) {
-    this.insecureByDefault = insecureByDefault;
+  SecurityOptions(ConfigValues values, Map<String, String> environment) {
+
     this.values = values;
     this.environment = environment;
   }
@@ -36,15 +35,10 @@ final class SecurityOptions {
     int before = values.faults().size();
     boolean insecure = values.flag("insecure", false);
     PeerSecurity security =
-        new PeerSecurity(
-            self.flatMap(this::tls),
-            secret().map(SharedSecret::new),
-            insecure || (insecureByDefault && !bind.isLoopback()));
+        new PeerSecurity(self.flatMap(this::tls), secret().map(SharedSecret::new), insecure);
     boolean open = !insecure && !security.trust().asksForProof();
     boolean exposed = open && !bind.isLoopback();
-    if (exposed && insecureByDefault && values.given("insecure").isEmpty()) {
-      notes.add(KeptDefaults.UNAUTHENTICATED);
-    } else if (exposed && self.isPresent() && values.faults().size() == before) {
+    if (exposed && self.isPresent() && values.faults().size() == before) {
       values.fault(
           "bind",
           "any client that reaches this address could read and change every row; give tls-cert,"

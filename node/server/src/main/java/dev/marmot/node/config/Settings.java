@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 
@@ -34,9 +35,7 @@ public record Settings(Map<String, Setting> all) {
    */
   public static Settings read(
       Map<String, String> options, Map<String, String> environment, UnaryOperator<String> hint) {
-    String file =
-        options.getOrDefault(
-            NodeOptions.CONFIG, environment.getOrDefault(variable(NodeOptions.CONFIG), ""));
+    String file = fileName(options, environment);
     Map<String, String> inFile = file.isEmpty() ? Map.of() : ConfigFile.read(Path.of(file), hint);
     Map<String, Setting> all = new HashMap<>();
     inFile.forEach((name, value) -> all.put(name, new Setting(value, file)));
@@ -49,6 +48,18 @@ public record Settings(Map<String, Setting> all) {
     }
     options.forEach((name, value) -> all.put(name, new Setting(value, "--" + name)));
     return new Settings(all);
+  }
+
+  /** The configuration file that the options or the environment name. */
+  public static Optional<Path> file(Map<String, String> options, Map<String, String> environment) {
+    return Optional.of(fileName(options, environment))
+        .filter(name -> !name.isEmpty())
+        .map(Path::of);
+  }
+
+  private static String fileName(Map<String, String> options, Map<String, String> environment) {
+    return options.getOrDefault(
+        NodeOptions.CONFIG, environment.getOrDefault(variable(NodeOptions.CONFIG), ""));
   }
 
   /** What an option is called in the environment. */

@@ -8,7 +8,6 @@ import dev.marmot.directory.Exclusions;
 import dev.marmot.directory.PathScope;
 import dev.marmot.directory.RestoreTarget;
 import dev.marmot.node.config.NodeConfig;
-import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.node.replica.WritableReplica;
 import dev.marmot.node.replication.Loop;
@@ -136,17 +135,13 @@ public final class ReplicatedDirectory implements WritableReplica, AutoCloseable
    * @param links for calls that carry blocks
    */
   public void start(
-      RaftNode node,
-      ClusterFormat format,
-      Function<NodeId, PeerMethod.Callee> links,
-      Application application) {
+      RaftNode node, Function<NodeId, PeerMethod.Callee> links, Application application) {
 
     // The watchdog of an earlier process stops its application within a lease.
     long lease = config.availability().election().lease().toMillis();
     long stoppedAt = term().primary() == self ? lease : 0;
     raft.complete(node);
-    BooleanSupplier staging =
-        () -> format.current() >= ClusterFormat.STAGING && config.feed().store().isEmpty();
+    BooleanSupplier staging = () -> config.feed().store().isEmpty();
     replica.start(new Host(self, node, staging, links, application, mapped, stoppedAt));
     loop.start();
   }

@@ -147,7 +147,7 @@ public final class ApplicationPort implements AutoCloseable {
     thread.shutdownNow();
   }
 
-  /** A node that has not reported yet, or runs an older release, may use any address. */
+  /** A node that has not reported yet may use any address. */
   private static boolean mayUse(Server server, Address own) {
     if (server
         .summary()

@@ -2,7 +2,6 @@ package dev.marmot.node.feed;
 
 import dev.marmot.node.config.FeedConfig;
 import dev.marmot.node.config.NodeConfig;
-import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.node.mirror.MirrorFiles;
 import dev.marmot.node.mirror.MirrorKeeper;
@@ -14,7 +13,6 @@ import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.proto.v1.Fence;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.RaftNode;
-import dev.marmot.raft.file.FileTrees;
 import dev.marmot.raft.ratis.disk.StoredLogs;
 import dev.marmot.sqlite.feed.Mirror;
 import dev.marmot.sqlite.schema.VersionPolicy;
@@ -67,7 +65,7 @@ public final class NodeMirror implements MirrorUses, AutoCloseable {
     this.store = store;
     this.replicator = replicator;
     this.raft = raft;
-    moveEarlier(config, directory(config));
+
     this.loop = new Loop(config.self() + "-mirror", this::step);
     this.keeper =
         new MirrorKeeper(
@@ -113,7 +111,7 @@ public final class NodeMirror implements MirrorUses, AutoCloseable {
   public static void announce(NodeConfig config, int format) {
     boolean primary =
         config.options().getOrDefault("writers", "").strip().equalsIgnoreCase("primary");
-    if (format < ClusterFormat.DECIDING
+    if (format < 6
         && !primary
         && config.replication().schema().replicates()
         && !Files.exists(directory(config))) {
@@ -123,19 +121,6 @@ public final class NodeMirror implements MirrorUses, AutoCloseable {
       (fits ? log.atInfo() : log.atWarn())
           .log((fits ? "" : "the disk is too full: ") + MirrorFiles.notice(config.database()));
     }
-  }
-
-  /** Up to format 4, the feed and rollbacks each had a mirror, and only the feed's had a spool. */
-  private static void moveEarlier(NodeConfig config, Path directory) throws IOException {
-    Path ofFeed = Feed.directory(config).resolve("mirror");
-    Path rollback = config.raft().directory().resolve("rollback");
-    Path used = config.feed().enabled() ? ofFeed : rollback.resolve("mirror");
-    if (Files.exists(used)) {
-      FileTrees.delete(directory);
-      Files.move(used, directory);
-    }
-    FileTrees.delete(ofFeed);
-    FileTrees.delete(rollback);
   }
 
   /** Call it once the node replicates. */

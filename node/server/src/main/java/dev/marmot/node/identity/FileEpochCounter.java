@@ -12,13 +12,7 @@ import java.security.SecureRandom;
 
 /** The epochs of this node as a small file. One thread writes, any may ask. */
 final class FileEpochCounter implements EpochCounter {
-  /**
-   * Has the fields of format 2. The number keeps a release of format 2 away from the SQLite file,
-   * whose rewritten triggers it would take for another program's: it reads this file first.
-   */
   private static final int FORMAT = 3;
-
-  private static final int OLDEST_FORMAT = 2;
 
   private final Path file;
   private final SecureRandom random = new SecureRandom();
@@ -31,12 +25,7 @@ final class FileEpochCounter implements EpochCounter {
 
   static FileEpochCounter open(Path file) throws IOException {
     OpenedEpochs stored = read(file);
-    FileEpochCounter counter =
-        new FileEpochCounter(file, new EpochHistory(stored.getSince(), stored.getOpenedList()));
-    if (stored.getFormat() == OLDEST_FORMAT) {
-      counter.keep(counter.history);
-    }
-    return counter;
+    return new FileEpochCounter(file, new EpochHistory(stored.getSince(), stored.getOpenedList()));
   }
 
   private static OpenedEpochs read(Path file) throws IOException {
@@ -45,7 +34,7 @@ final class FileEpochCounter implements EpochCounter {
     }
     try {
       OpenedEpochs stored = OpenedEpochs.parseFrom(Files.readAllBytes(file));
-      if (stored.getFormat() < OLDEST_FORMAT || stored.getFormat() > FORMAT) {
+      if (stored.getFormat() == 0 || stored.getFormat() > FORMAT) {
         throw new IOException(
             "it has format %d, this version reads up to %d".formatted(stored.getFormat(), FORMAT));
       }

@@ -4,12 +4,12 @@ import dev.marmot.node.config.Address;
 import dev.marmot.node.config.DirectoryConfig;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.StateDirectory;
-import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.trust.NodeTls;
 import dev.marmot.proto.v1.MemberAddress;
 import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
+import dev.marmot.raft.PeerIdentity;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
@@ -45,7 +45,7 @@ public final class Identities {
             .map(Identities::address)
             .toList();
     return NodeIdentity.newBuilder()
-        .setFormat(ClusterFormat.PREDECESSOR)
+        .setFormat(PeerIdentity.FORMAT)
         .setCluster(clusterId(config.cluster() + authority(config), members))
         .setClusterName(config.cluster())
         .setNodeId(config.self().value())
@@ -55,16 +55,13 @@ public final class Identities {
         .setSchema(config.replication().schema().replicates())
         .setWitness(config.witness())
         .setDirectory(config.replicatesDirectory())
-        .setWholeTransactions(true)
         .build();
   }
 
-  /** The same, with what no option decides: the formats that the directory has recorded. */
-  public static NodeIdentity withFormats(NodeIdentity identity, NodeIdentity stored) {
+  /** The same, with what no option decides: whether its logs may hold large entries. */
+  public static NodeIdentity withStored(NodeIdentity identity, NodeIdentity stored) {
     return identity.toBuilder()
-        .setFormat(Math.max(identity.getFormat(), ClusterFormat.opening(stored.getFormat())))
         .setFromFormatOne(identity.getFromFormatOne() || stored.getFromFormatOne())
-        .setWholeTransactions(stored.getWholeTransactions())
         .build();
   }
 
@@ -264,7 +261,7 @@ public final class Identities {
     return value ? "on" : "off";
   }
 
-  /** Text travels as the bytes of the file; an older version does not say what they mean. */
+  /** Text travels as the bytes of the file. A node without a file names no encoding. */
   private static Optional<String> encodingsDiffer(String one, String other, String a, String b) {
     return a.isEmpty() || b.isEmpty() || a.equals(b)
         ? Optional.empty()

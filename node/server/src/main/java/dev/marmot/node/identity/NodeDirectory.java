@@ -97,11 +97,6 @@ public final class NodeDirectory implements AutoCloseable {
     DurableFile.write(path.resolve("identity"), identity.toByteArray());
   }
 
-  /** Records the cluster's format in the identity, where older releases check it. */
-  public void format(int format) throws IOException {
-    identity(identity().orElseThrow().toBuilder().setFormat(format).build());
-  }
-
   /** The epoch counter in this directory. */
   public EpochCounter epochCounter() throws IOException {
     return FileEpochCounter.open(path.resolve("epoch"));

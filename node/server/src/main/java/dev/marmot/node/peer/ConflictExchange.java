@@ -3,7 +3,6 @@ package dev.marmot.node.peer;
 import dev.marmot.node.replication.Replicator;
 import dev.marmot.proto.v1.ConflictHeadsReply;
 import dev.marmot.proto.v1.ConflictHeadsRequest;
-import dev.marmot.proto.v1.OldestBase;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.RaftNode;
@@ -36,10 +35,6 @@ public final class ConflictExchange implements AutoCloseable {
 
   /** Rounds between two measurements of the stored writers. */
   private static final int MEASURE_ROUNDS = 5;
-
-  /** Stands for the report of an earlier release, which logs false conflicts in any case. */
-  private static final OldestBase NO_HISTORY =
-      OldestBase.newBuilder().setPosition(-1).setBase(Long.MAX_VALUE).build();
 
   private final RaftNode raft;
   private final SqliteReplicaStore store;
@@ -127,7 +122,7 @@ public final class ConflictExchange implements AutoCloseable {
       ConflictHeadsReply reply =
           fetcher.nextPage(
               node, ConflictHeadsRequest.newBuilder().setRemovedAfter(ledger.id()).build());
-      needed.reported(node, reply.hasOldestBase() ? reply.getOldestBase() : NO_HISTORY);
+      needed.reported(node, reply.getOldestBase());
       if (!learnRemoved(node, ledger, reply) && reply.getHeadsCount() == 0) {
         return;
       }

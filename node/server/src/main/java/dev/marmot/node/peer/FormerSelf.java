@@ -1,8 +1,6 @@
 package dev.marmot.node.peer;
 
-import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.peer.PeerWatch.LastHeard;
-import dev.marmot.proto.v1.Formats;
 import dev.marmot.proto.v1.HeardReply;
 import dev.marmot.proto.v1.HeardRequest;
 import dev.marmot.proto.v1.NodeIdentity;
@@ -99,8 +97,8 @@ final class FormerSelf {
 
   private CompletableFuture<Optional<HeardReply>> askItself(
       RaftNode cluster, Member member, String name) {
-    Formats own = Formats.newBuilder().setSupported(ClusterFormat.SUPPORTED).build();
-    return PeerCalls.hello(cluster, member.id(), self, own, CALL)
+
+    return PeerCalls.hello(cluster, member.id(), self, CALL)
         .handle(
             (reply, failure) ->
                 reply == null || reply.getName().equals(name)

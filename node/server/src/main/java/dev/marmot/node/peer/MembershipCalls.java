@@ -1,6 +1,5 @@
 package dev.marmot.node.peer;
 
-import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.identity.Identities;
 import dev.marmot.node.replica.Replica;
 import dev.marmot.proto.v1.DescribeReply;
@@ -49,8 +48,7 @@ public final class MembershipCalls {
       NodeIdentity identity,
       CompletableFuture<RaftNode> raft,
       CompletableFuture<PeerWatch> watch,
-      Replica replica,
-      ClusterFormat format) {
+      Replica replica) {
     FormerSelf former = new FormerSelf(identity, raft, watch);
     return Map.ofEntries(
         former.handler(),
@@ -63,18 +61,12 @@ public final class MembershipCalls {
                             node,
                             former,
                             asked -> known(asked, node, watch, replica),
-                            request,
-                            format))),
+                            request))),
         JOIN.by(
             request ->
                 raft.thenCompose(
                     node ->
-                        join(
-                            node,
-                            request,
-                            former,
-                            asked -> replica.removed().contains(asked),
-                            format))));
+                        join(node, request, former, asked -> replica.removed().contains(asked)))));
   }
 
   private static CompletionStage<DescribeReply> describe(
@@ -82,18 +74,15 @@ public final class MembershipCalls {
       RaftNode raft,
       FormerSelf former,
       IntFunction<KnownLife> known,
-      DescribeRequest request,
-      ClusterFormat format) {
+      DescribeRequest request) {
     int joining = request.getJoining();
     int asked = Math.max(joining, request.getNode());
     KnownLife life = asked == 0 ? KnownLife.getDefaultInstance() : known.apply(asked);
-    Optional<String> tooOld =
-        asked == 0 ? Optional.empty() : format.refusal(asked, request.getSupportedFormat());
     CompletionStage<Optional<String>> refusal =
-        joining == 0 || tooOld.isPresent()
-            ? CompletableFuture.completedFuture(tooOld)
+        joining == 0
+            ? CompletableFuture.completedFuture(Optional.empty())
             : former.refusal(new NodeId(joining), "");
-    return refusal.thenApply(why -> describe(identity, raft, life, why.orElse(""), format));
+    return refusal.thenApply(why -> describe(identity, raft, life, why.orElse("")));
   }
 
   /** What this node knows of another one, or of a former life of it. */
@@ -107,33 +96,24 @@ public final class MembershipCalls {
   }
 
   static DescribeReply describe(
-      NodeIdentity identity, RaftNode raft, KnownLife known, String refusal, ClusterFormat format) {
+      NodeIdentity identity, RaftNode raft, KnownLife known, String refusal) {
     DescribeReply.Builder reply =
-        DescribeReply.newBuilder()
-            .setIdentity(identity)
-            .setKnown(known)
-            .setRefusal(refusal)
-            .setClusterFormat(format.current());
+        DescribeReply.newBuilder().setIdentity(identity).setKnown(known).setRefusal(refusal);
     raft.members().forEach(member -> reply.addMembers(Identities.address(member)));
     return reply.build();
   }
 
   private static CompletionStage<JoinReply> join(
-      RaftNode raft,
-      JoinRequest request,
-      FormerSelf former,
-      IntPredicate removed,
-      ClusterFormat format) {
+      RaftNode raft, JoinRequest request, FormerSelf former, IntPredicate removed) {
     NodeId id = new NodeId(request.getMember().getNodeId());
     if (removed.test(id.value())) {
       return CompletableFuture.completedFuture(JoinReply.newBuilder().setRemoved(true).build());
     }
     Member member = new Member(id, request.getMember().getHost(), request.getMember().getPort());
 
-    Optional<String> tooOld = format.refusal(id.value(), request.getSupportedFormat());
     CompletionStage<Optional<String>> refusal =
-        request.getReplace() || tooOld.isPresent()
-            ? CompletableFuture.completedFuture(tooOld)
+        request.getReplace()
+            ? CompletableFuture.completedFuture(Optional.empty())
             : former.refusal(id, request.getName());
     return refusal.thenCompose(
         why ->

@@ -1,13 +1,11 @@
 package dev.marmot.node.peer;
 
-import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.identity.Identities;
 import dev.marmot.node.replica.Replica;
 import dev.marmot.proto.v1.AwaitPositionReply;
 import dev.marmot.proto.v1.AwaitPositionRequest;
 import dev.marmot.proto.v1.FlushReply;
 import dev.marmot.proto.v1.FlushRequest;
-import dev.marmot.proto.v1.Formats;
 import dev.marmot.proto.v1.HelloReply;
 import dev.marmot.proto.v1.HelloRequest;
 import dev.marmot.proto.v1.NodeIdentity;
@@ -57,10 +55,9 @@ public final class PeerCalls {
       NodeIdentity identity,
       Replica replica,
       Supplier<Standing> standing,
-      Consumer<NodeIdentity> introduced,
-      ClusterFormat format) {
+      Consumer<NodeIdentity> introduced) {
     return Map.ofEntries(
-        helloHandler(identity, standing, introduced, format),
+        helloHandler(identity, standing, introduced),
         FLUSH.by(
             request ->
                 replica
@@ -77,51 +74,35 @@ public final class PeerCalls {
 
   /** What a witness answers: it has no commits of its own. */
   public static Map<String, PeerHandler> witnessHandlers(
-      NodeIdentity identity,
-      Supplier<Standing> standing,
-      Consumer<NodeIdentity> introduced,
-      ClusterFormat format) {
+      NodeIdentity identity, Supplier<Standing> standing, Consumer<NodeIdentity> introduced) {
     return Map.ofEntries(
-        helloHandler(identity, standing, introduced, format),
+        helloHandler(identity, standing, introduced),
         FLUSH.atOnce(request -> FlushReply.getDefaultInstance()));
   }
 
   private static Map.Entry<String, PeerHandler> helloHandler(
-      NodeIdentity identity,
-      Supplier<Standing> standing,
-      Consumer<NodeIdentity> introduced,
-      ClusterFormat format) {
-    return HELLO.by(
+      NodeIdentity identity, Supplier<Standing> standing, Consumer<NodeIdentity> introduced) {
+    return HELLO.atOnce(
         request -> {
-          Optional<String> tooOld =
-              format.refusal(
-                  request.getIdentity().getNodeId(), request.getFormats().getSupported());
           Standing now = standing.get();
-          if (tooOld.isPresent() && request.hasIdentity() && !now.replicating()) {
-            // A reply would make the caller exit, although its cluster may still use its format.
-            return CompletableFuture.failedFuture(new IllegalStateException(tooOld.get()));
-          }
           String refusal = Identities.differsFromPeer(identity, request.getIdentity()).orElse("");
           introduced.accept(request.getIdentity());
           HelloReply.Builder reply =
               HelloReply.newBuilder()
                   .setIdentity(identity)
                   .setRefusal(refusal)
-                  .setFormats(format.report())
                   .setPosition(now.position())
                   .setName(now.name())
                   .setReplicating(now.replicating());
           now.summary().ifPresent(reply::setSummary);
-          return CompletableFuture.completedFuture(
-              reply.setNowMillis(System.currentTimeMillis()).build());
+          return reply.setNowMillis(System.currentTimeMillis()).build();
         });
   }
 
   /** Introduces this node to another one. */
   static CompletableFuture<HelloReply> hello(
-      RaftNode raft, NodeId to, NodeIdentity identity, Formats formats, Duration timeout) {
-    HelloRequest request =
-        HelloRequest.newBuilder().setIdentity(identity).setFormats(formats).build();
+      RaftNode raft, NodeId to, NodeIdentity identity, Duration timeout) {
+    HelloRequest request = HelloRequest.newBuilder().setIdentity(identity).build();
     return HELLO.call(raft.to(to), request, timeout);
   }
 

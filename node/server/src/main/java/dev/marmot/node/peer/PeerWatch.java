@@ -1,10 +1,8 @@
 package dev.marmot.node.peer;
 
-import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.identity.Identities;
 import dev.marmot.node.peer.OddOptions.Heard;
 import dev.marmot.node.peer.OddOptions.Verdict;
-import dev.marmot.proto.v1.Formats;
 import dev.marmot.proto.v1.HelloReply;
 import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.proto.v1.NodeSummary;
@@ -15,7 +13,6 @@ import dev.marmot.raft.NetworkFaults;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.RaftNode;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,9 +20,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,8 +34,6 @@ public final class PeerWatch implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(PeerWatch.class);
   private static final Duration EVERY = Duration.ofSeconds(1);
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
-  private static final Duration FORMAT_PATIENCE = Duration.ofSeconds(3);
-  private static final Executor SOON = CompletableFuture.delayedExecutor(50, TimeUnit.MILLISECONDS);
 
   /** When nothing was ordered in so many rounds, those who are well are asked in one of so many. */
   private static final int STILL_ROUNDS = 3;
@@ -51,7 +44,7 @@ public final class PeerWatch implements AutoCloseable {
   private final RaftNode raft;
   private final NodeId self;
   private final NodeIdentity identity;
-  private final ClusterFormat format;
+
   private final Map<NodeId, Peer> peers = new ConcurrentHashMap<>();
 
   /** Since when the nodes are away of which no warning was given yet. */
@@ -80,13 +73,9 @@ public final class PeerWatch implements AutoCloseable {
 
     /** The cluster goes on without this node; why. */
     void leftOut(String why);
-
-    /** The cluster uses a format that this version does not support. */
-    void outdated(String why);
   }
 
-  public PeerWatch(RaftNode raft, NodeId self, NodeIdentity identity, ClusterFormat format) {
-    this.format = format;
+  public PeerWatch(RaftNode raft, NodeId self, NodeIdentity identity) {
     this.raft = raft;
     this.self = self;
     this.identity = identity;
@@ -101,49 +90,15 @@ public final class PeerWatch implements AutoCloseable {
 
   /** Completes when the members that are up have reported again. */
   public CompletableFuture<Void> refresh() {
-    return askAll(this::isReachable);
-  }
-
-  /**
-   * Completes when the cluster uses this version's format, or a member is away or older, or after a
-   * few seconds.
-   */
-  public CompletableFuture<Void> awaitFormat() {
-    return awaitFormat(System.nanoTime() + FORMAT_PATIENCE.toNanos());
-  }
-
-  private CompletableFuture<Void> awaitFormat(long deadline) {
-    if (format.current() == ClusterFormat.SUPPORTED || System.nanoTime() - deadline > 0) {
-      return CompletableFuture.allOf();
-    }
-    return askAll(member -> !member.equals(self))
-        .thenCompose(
-            asked -> {
-              advanceFormat();
-              return raft.members().stream().map(Member::id).allMatch(this::isUpgraded)
-                  ? CompletableFuture.runAsync(() -> {}, SOON)
-                      .thenCompose(waited -> awaitFormat(deadline))
-                  : CompletableFuture.allOf();
-            });
-  }
-
-  private boolean isUpgraded(NodeId member) {
-    return member.equals(self)
-        || peer(member)
-            .filter(it -> it.reachable() && it.supportedFormat() >= ClusterFormat.SUPPORTED)
-            .isPresent();
+    return CompletableFuture.allOf(
+        raft.members().stream()
+            .filter(member -> isReachable(member.id()))
+            .flatMap(member -> listener.map(events -> ask(member, events)).stream())
+            .toArray(CompletableFuture<?>[]::new));
   }
 
   private boolean isReachable(NodeId member) {
     return peer(member).filter(Peer::reachable).isPresent();
-  }
-
-  private CompletableFuture<Void> askAll(Predicate<NodeId> wanted) {
-    return CompletableFuture.allOf(
-        raft.members().stream()
-            .filter(member -> wanted.test(member.id()))
-            .flatMap(member -> listener.map(events -> ask(member, events)).stream())
-            .toArray(CompletableFuture<?>[]::new));
   }
 
   /** Whether a member has last reported that it is drained, and is still up. */
@@ -167,12 +122,11 @@ public final class PeerWatch implements AutoCloseable {
         var unused = ask(member, events);
       }
     }
-    advanceFormat();
   }
 
   private CompletableFuture<?> ask(Member member, Events events) {
     long sent = System.currentTimeMillis();
-    return PeerCalls.hello(raft, member.id(), identity, format.report(), TIMEOUT)
+    return PeerCalls.hello(raft, member.id(), identity, TIMEOUT)
         .whenComplete(
             (reply, failure) -> {
               if (reply == null) {
@@ -185,22 +139,7 @@ public final class PeerWatch implements AutoCloseable {
         .exceptionally(noted -> HelloReply.getDefaultInstance());
   }
 
-  private void advanceFormat() {
-    List<NodeId> others = new ArrayList<>(raft.members().stream().map(Member::id).toList());
-    boolean member = others.remove(self);
-    // A node that waits to be added may know only itself.
-    if (member && (!others.isEmpty() || raft.committed(LogId.ORDER) >= 0)) {
-      format.advance(others);
-    }
-  }
-
-  /** The format that the cluster uses. */
-  public int clusterFormat() {
-    return format.current();
-  }
-
   private void silent(Member member, String reason) {
-    format.silent(member.id());
     Peer before = peers.getOrDefault(member.id(), Peer.UNKNOWN);
     peers.put(member.id(), before.silent(reason));
     boolean misspelt =
@@ -227,8 +166,7 @@ public final class PeerWatch implements AutoCloseable {
             member.address(),
             System.nanoTime(),
             clockAhead,
-            reply.hasSummary() ? Optional.of(reply.getSummary()) : before.summary(),
-            ClusterFormat.supportedBy(reply.getFormats().getSupported())));
+            reply.hasSummary() ? Optional.of(reply.getSummary()) : before.summary()));
     if (!before.reachable()) {
       log.atInfo().addKeyValue("node", member.id()).log("node reachable");
     }
@@ -246,27 +184,6 @@ public final class PeerWatch implements AutoCloseable {
       strangers.put(member.id(), why);
       events.differs(false, why);
     }
-    if (itself && reply.getIdentity().getCluster().equals(identity.getCluster())) {
-      compareFormats(member.id(), reply, events);
-    } else {
-      format.silent(member.id());
-    }
-  }
-
-  private void compareFormats(NodeId member, HelloReply reply, Events events) {
-    Formats theirs = reply.getFormats();
-    ClusterFormat.refusal(self.value(), ClusterFormat.SUPPORTED, theirs.getCluster())
-        .ifPresent(events::outdated);
-    format.follow(theirs.getCluster());
-    format
-        .refusal(member.value(), theirs.getSupported())
-        .ifPresent(why -> events.differs(false, why));
-    if (reply.getPosition() <= raft.committed(LogId.ORDER)) {
-      format.heard(member, theirs.getSupported());
-    } else {
-      format.silent(member); // this node lags, so it may not know all members
-    }
-    advanceFormat();
   }
 
   /** A restart is worth a line; a node that stays away is worth a warning. */
@@ -383,7 +300,6 @@ public final class PeerWatch implements AutoCloseable {
    * @param heardNanos when it last answered
    * @param clockAheadMillis how much later it was there then, by its clock
    * @param summary what it last said of itself
-   * @param supportedFormat the newest format of its version then; 0 when it never answered
    */
   public record Peer(
       boolean reachable,
@@ -393,9 +309,8 @@ public final class PeerWatch implements AutoCloseable {
       String address,
       long heardNanos,
       long clockAheadMillis,
-      Optional<NodeSummary> summary,
-      int supportedFormat) {
-    static final Peer UNKNOWN = new Peer(false, -1, "", "", "", 0, 0, Optional.empty(), 0);
+      Optional<NodeSummary> summary) {
+    static final Peer UNKNOWN = new Peer(false, -1, "", "", "", 0, 0, Optional.empty());
 
     /** For how long it has not answered; 0 when it never did. */
     public long silentMillis() {
@@ -418,16 +333,7 @@ public final class PeerWatch implements AutoCloseable {
     }
 
     Peer silent(String why) {
-      return new Peer(
-          false,
-          position,
-          why,
-          name,
-          address,
-          heardNanos,
-          clockAheadMillis,
-          summary,
-          supportedFormat);
+      return new Peer(false, position, why, name, address, heardNanos, clockAheadMillis, summary);
     }
   }
 }

@@ -1,6 +1,5 @@
 package dev.marmot.node.peer;
 
-import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.replica.Replica;
 import dev.marmot.proto.v1.KnownLife;
 import dev.marmot.proto.v1.LogFloor;
@@ -51,10 +50,7 @@ public final class WitnessCalls {
    * node, so those questions are passed on to a server.
    */
   public static Map<String, PeerHandler> ofWitness(
-      NodeIdentity identity,
-      CompletableFuture<RaftNode> raft,
-      CompletableFuture<PeerWatch> watch,
-      ClusterFormat format) {
+      NodeIdentity identity, CompletableFuture<RaftNode> raft, CompletableFuture<PeerWatch> watch) {
     return Map.ofEntries(
         new FormerSelf(identity, raft, watch).handler(),
         MembershipCalls.DESCRIBE.by(
@@ -64,7 +60,7 @@ public final class WitnessCalls {
                   ? raft.thenApply(
                       node ->
                           MembershipCalls.describe(
-                              identity, node, KnownLife.getDefaultInstance(), "", format))
+                              identity, node, KnownLife.getDefaultInstance(), ""))
                   : server(raft, watch, asker)
                       .thenCompose(to -> MembershipCalls.DESCRIBE.call(to, request, DESCRIBE));
             }),

@@ -1,7 +1,6 @@
 package dev.marmot.node.start;
 
 import dev.marmot.node.config.NodeConfig;
-import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.identity.Identities;
 import dev.marmot.node.peer.MembershipCalls;
 import dev.marmot.proto.v1.JoinReply;
@@ -65,7 +64,6 @@ public final class Admission implements AutoCloseable {
             .setName(raft.name())
             .setReplace(replace)
             .setNonVoting(nonVoting)
-            .setSupportedFormat(ClusterFormat.SUPPORTED)
             .build();
     try {
       // For one lease after its start this node grants none. A primary that needs its vote from

@@ -1,6 +1,5 @@
 package dev.marmot.node.start;
 
-import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.identity.StartCheck;
 import dev.marmot.proto.v1.FirstContent;
 import dev.marmot.proto.v1.TableSummary;
@@ -9,7 +8,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -79,7 +77,6 @@ final class Comparison {
                   .clearPrepared()
                   .clearMergeFailure()
                   .clearRevision()
-                  .clearSupportedFormat()
                   .clearWitnesses()
                   .addAllWitnesses(witnesses)
                   .setAgreed(true)
@@ -193,45 +190,6 @@ final class Comparison {
             MergeChoice.equalTables(self, agreed, bringing),
             agreed.toBuilder().setMergedInto(self).build())
         : new AwaitingMerge(target);
-  }
-
-  /** Why no cluster can begin with these nodes, whatever their files are. */
-  static Optional<Outcome> refuseOld(int self, Map<Integer, FirstContent> known) {
-    List<Integer> old =
-        known.entrySet().stream()
-            .filter(it -> it.getKey() != self && isTooOld(it.getValue()))
-            .map(Map.Entry::getKey)
-            .sorted()
-            .toList();
-    return old.isEmpty()
-        ? Optional.empty()
-        : Optional.of(
-            new Differing(
-                "this version cannot run beside one so old; upgrade "
-                    + ContentDifferences.nodes(old)));
-  }
-
-  /** Whether a node that said this is from before this version's predecessor. */
-  static boolean isTooOld(FirstContent said) {
-    return said.getSupportedFormat() < ClusterFormat.PREDECESSOR;
-  }
-
-  /**
-   * The newest format that all founders support; empty unless all have spoken and none has begun.
-   */
-  static OptionalInt foundingFormat(
-      int self, Set<Integer> members, Map<Integer, FirstContent> known) {
-    if (!known.keySet().containsAll(members)
-        || known.values().stream().anyMatch(FirstContent::getBegan)) {
-      return OptionalInt.empty();
-    }
-    return members.stream()
-        .mapToInt(
-            node ->
-                node == self
-                    ? ClusterFormat.SUPPORTED
-                    : Objects.requireNonNull(known.get(node)).getSupportedFormat())
-        .min();
   }
 
   private static Replaced replaced(int self, String why) {

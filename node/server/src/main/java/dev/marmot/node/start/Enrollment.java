@@ -13,7 +13,6 @@ import dev.marmot.raft.RemovedException;
 import dev.marmot.raft.ratis.RatisNode;
 import dev.marmot.sqlite.ReplicaState;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -24,11 +23,6 @@ import org.slf4j.LoggerFactory;
 /** Finds out who a starting node is and which members it has. Confined to the starting thread. */
 public final class Enrollment {
   private static final Logger log = LoggerFactory.getLogger(Enrollment.class);
-
-  /** A new cluster of the predecessor needs a few rounds of reports to reach its format. */
-  private static final Duration FORMAT_PATIENCE = Duration.ofSeconds(10);
-
-  private static final long PAUSE_MILLIS = 250;
 
   private final NodeConfig config;
   private final NodeDirectory directory;
@@ -64,7 +58,7 @@ public final class Enrollment {
     }
     Optional<DescribeReply> cluster = cluster(stored);
     NodeIdentity given = wanted(stored, cluster);
-    NodeIdentity wanted = Identities.withFormats(given, stored.orElse(given));
+    NodeIdentity wanted = Identities.withStored(given, stored.orElse(given));
     return new Enrolled(stored, cluster, wanted, members(cluster, Identities.recovered(wanted)));
   }
 
@@ -153,18 +147,6 @@ public final class Enrollment {
 
   private DescribeReply describe(Address member, boolean newcomer) throws IOException {
     int self = config.self().value();
-    long deadline = System.nanoTime() + FORMAT_PATIENCE.toNanos();
-    while (true) {
-      DescribeReply reply = new Introduction(config).describe(member, self, newcomer ? self : 0);
-      if (!Joining.isTooOld(reply) || System.nanoTime() - deadline > 0) {
-        return reply;
-      }
-      try {
-        Thread.sleep(PAUSE_MILLIS);
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-        throw new IOException("interrupted", e);
-      }
-    }
+    return new Introduction(config).describe(member, self, newcomer ? self : 0);
   }
 }

@@ -1,6 +1,5 @@
 package dev.marmot.node.start;
 
-import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.identity.Identities;
 import dev.marmot.node.start.Comparison.Agreed;
 import dev.marmot.node.start.Comparison.Differing;
@@ -53,7 +52,7 @@ public final class FirstStart implements AutoCloseable {
   private final FirstAnswers answers = new FirstAnswers();
   private final Set<Integer> asked = ConcurrentHashMap.newKeySet();
   private final LongSupplier position;
-  private final ClusterFormat format;
+
   private final Consumer<Throwable> failed;
   private volatile @Nullable Thread thread;
   private volatile FirstContent own;
@@ -100,9 +99,8 @@ public final class FirstStart implements AutoCloseable {
    * @param position where the file stands in the order log; negative while it has nothing of it
    * @param failed told when this node must not go on
    */
-  public FirstStart(
-      FirstContent own, LongSupplier position, ClusterFormat format, Consumer<Throwable> failed) {
-    this.format = format;
+  public FirstStart(FirstContent own, LongSupplier position, Consumer<Throwable> failed) {
+
     this.self = own.getIdentity().getNodeId();
     this.own = own;
     this.position = position;
@@ -120,11 +118,6 @@ public final class FirstStart implements AutoCloseable {
     return Map.ofEntries(
         CONTENT.atOnce(
             request -> {
-              if (Comparison.isTooOld(request.getMine())) {
-                throw new IllegalStateException(
-                    "node %d runs a newer version; start all nodes of a new cluster with that one"
-                        .formatted(self));
-              }
               heard(request.getMine());
               return ContentReply.newBuilder().setMine(said(own, position.getAsLong())).build();
             }));
@@ -179,13 +172,8 @@ public final class FirstStart implements AutoCloseable {
   }
 
   private void ask(RaftNode raft) {
-    // A witness only answers: a node that does not know witnesses must never count it.
     ContentRequest request =
-        own.getIdentity().getWitness()
-            ? ContentRequest.newBuilder()
-                .setMine(FirstContent.newBuilder().setSupportedFormat(ClusterFormat.SUPPORTED))
-                .build()
-            : ContentRequest.newBuilder().setMine(said(own, position.getAsLong())).build();
+        ContentRequest.newBuilder().setMine(said(own, position.getAsLong())).build();
     for (Member member : raft.members()) {
       int node = member.id().value();
       if (node != self && asked.add(node)) {
@@ -208,8 +196,7 @@ public final class FirstStart implements AutoCloseable {
     Set<Integer> members =
         raft.members().stream().map(member -> member.id().value()).collect(Collectors.toSet());
     Map<Integer, FirstContent> known = answers.with(own);
-    Outcome outcome =
-        Comparison.refuseOld(self, known).orElseGet(() -> Comparison.decide(self, members, known));
+    Outcome outcome = Comparison.decide(self, members, known);
     if (outcome instanceof Comparison.Merging plan) {
       if (!merge(raft, plan)) {
         return false;
@@ -235,7 +222,7 @@ public final class FirstStart implements AutoCloseable {
       failed.accept(new IllegalStateException(replaced.why()));
       return true;
     } else if (outcome instanceof Agreed agreed) {
-      Comparison.foundingFormat(self, members, known).ifPresent(format::follow);
+
       begin.begin(agreed.content(), agreed.take());
       say(agreed.content().toBuilder());
       waitsFor = "";
@@ -319,10 +306,7 @@ public final class FirstStart implements AutoCloseable {
 
   /** What a node tells the others. Pure function. */
   static FirstContent said(FirstContent own, long position) {
-    return own.toBuilder()
-        .setBegan(position >= 0)
-        .setSupportedFormat(ClusterFormat.SUPPORTED)
-        .build();
+    return own.toBuilder().setBegan(position >= 0).build();
   }
 
   private void show(String reason, boolean bad) {

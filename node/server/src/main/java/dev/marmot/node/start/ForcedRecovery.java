@@ -3,7 +3,6 @@ package dev.marmot.node.start;
 import dev.marmot.directory.RestoreTarget;
 import dev.marmot.directory.StoppedDirectory;
 import dev.marmot.node.config.Address;
-import dev.marmot.node.config.KeptDefaults;
 import dev.marmot.node.identity.Identities;
 import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.node.replication.order.Completeness;
@@ -12,6 +11,7 @@ import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
+import dev.marmot.raft.PeerIdentity;
 import dev.marmot.raft.Trust;
 import dev.marmot.raft.ratis.disk.ForcedCluster;
 import dev.marmot.raft.ratis.disk.ForcedCluster.Survived;
@@ -49,7 +49,12 @@ public final class ForcedRecovery implements AutoCloseable {
   private ForcedRecovery(Path path, Path database, boolean readOnly) throws IOException {
     this.database = database;
     try {
-      boolean files = NodeDirectory.readOnly(path).identity().orElseThrow().getDirectory();
+      NodeIdentity stored = NodeDirectory.readOnly(path).identity().orElseThrow();
+      if (!readOnly
+          && (stored.getFormat() != PeerIdentity.FORMAT || stored.getUpgradingFrom() != 0)) {
+        throw new IOException("cannot recover from " + path + ": " + StoppedReplica.OTHER_FORMAT);
+      }
+      boolean files = stored.getDirectory();
       Optional<StoppedReplica> found = files ? Optional.empty() : lockAndRead(path, readOnly);
       this.directory = part(readOnly ? NodeDirectory.readOnly(path) : NodeDirectory.open(path));
       this.identity = before(directory);
@@ -70,9 +75,7 @@ public final class ForcedRecovery implements AutoCloseable {
   private Optional<StoppedReplica> lockAndRead(Path path, boolean readOnly) throws IOException {
     Ownership.check(database);
     part(readOnly ? DatabaseLock.share(database) : DatabaseLock.take(database, "marmot recover"));
-    if (KeptDefaults.isFormatOne(path)) { // also after an interrupted migration
-      throw new IOException("cannot recover from " + path + ": " + StoppedReplica.FORMAT_ONE);
-    }
+
     return StoppedReplica.read(NodeDirectory.placeholder(path, database).holder());
   }
 

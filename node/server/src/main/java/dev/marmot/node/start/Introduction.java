@@ -2,7 +2,6 @@ package dev.marmot.node.start;
 
 import dev.marmot.node.config.Address;
 import dev.marmot.node.config.NodeConfig;
-import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.peer.MembershipCalls;
 import dev.marmot.node.snapshot.LargeRowsException;
 import dev.marmot.node.snapshot.SnapshotFetch;
@@ -73,11 +72,8 @@ public final class Introduction {
       long began = System.nanoTime();
       try (PeerClient client = new PeerClient(self, trust, member.host(), member.port())) {
         DescribeRequest request =
-            DescribeRequest.newBuilder()
-                .setNode(node)
-                .setJoining(joining)
-                .setSupportedFormat(ClusterFormat.SUPPORTED)
-                .build();
+            DescribeRequest.newBuilder().setNode(node).setJoining(joining).build();
+
         DescribeReply reply = describe(client, request);
         checkReach(member, reply);
         return reply;

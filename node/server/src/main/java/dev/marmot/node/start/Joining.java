@@ -3,7 +3,6 @@ package dev.marmot.node.start;
 import dev.marmot.node.config.Address;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.NodeConfigLoader;
-import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.identity.Identities;
 import dev.marmot.proto.v1.DescribeReply;
 import dev.marmot.proto.v1.NodeIdentity;
@@ -29,12 +28,7 @@ final class Joining {
                   .formatted(cluster.getClusterName(), config.cluster())
               + " of a member of that cluster, or leave the option out");
     }
-    if (isTooOld(reply)) {
-      return Optional.of(
-          cannot
-              + "its cluster uses format %d, which is too old for this version; stop all its nodes, start them with this version, and join again"
-                  .formatted(ClusterFormat.supportedBy(reply.getClusterFormat())));
-    }
+
     if (config.witness()) {
       return Optional.empty(); // the rest is about databases
     }
@@ -59,10 +53,5 @@ final class Joining {
               + "its members were started with another replicate-schema; give all nodes the same");
     }
     return Optional.empty();
-  }
-
-  /** Whether the cluster may have members from before this version's predecessor. */
-  static boolean isTooOld(DescribeReply reply) {
-    return reply.getClusterFormat() < ClusterFormat.PREDECESSOR;
   }
 }

@@ -1,12 +1,11 @@
 package dev.marmot.node.upgrade;
 
-import dev.marmot.node.config.KeptDefaults;
 import dev.marmot.node.config.NodeConfig;
-import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.node.replication.order.EpochNumber;
 import dev.marmot.node.replication.order.StartNumber;
 import dev.marmot.node.replication.order.Starts;
+import dev.marmot.node.upgrade.Upgrade.Step;
 import dev.marmot.proto.v1.FormatOneEpoch;
 import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.proto.v1.OpenedEpochs;
@@ -21,9 +20,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.function.Consumer;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Converts the SQLite file and the directory of a node of format 1 in place. It needs no other
@@ -31,47 +27,19 @@ import org.slf4j.LoggerFactory;
  * different positions. Each step is atomic, and the next start repeats an interrupted migration
  * from the first step that is still needed. Confined to the starting thread.
  */
-public final class FormatOneMigration {
-  private static final Logger log = LoggerFactory.getLogger(FormatOneMigration.class);
+final class FormatOneMigration {
 
   private final NodeConfig config;
   private final NodeDirectory directory;
 
-  /** One durable change. */
-  @FunctionalInterface
-  interface Step {
-    void run() throws IOException;
-  }
-
-  public FormatOneMigration(NodeConfig config, NodeDirectory directory) {
+  FormatOneMigration(NodeConfig config, NodeDirectory directory) {
     this.config = config;
     this.directory = directory;
   }
 
-  /** Migrates what has format 1, and refuses a directory of a format that is too new. */
-  public void run(Consumer<String> progress) throws IOException {
-    int format = directory.identity().map(NodeIdentity::getFormat).orElse(0);
-    Optional<String> tooNew =
-        ClusterFormat.refusal(config.self().value(), ClusterFormat.SUPPORTED, format);
-    if (tooNew.isPresent()) {
-      throw new IOException(cannot() + tooNew.get());
-    }
-    List<Step> steps = steps();
-    if (steps.isEmpty()) {
-      keepDefaults();
-      return;
-    }
-    progress.accept("migrating from format 1");
-    log.atInfo().addKeyValue("copy", copy().path()).log("migrating from format 1");
-    for (Step step : steps) {
-      step.run();
-    }
-    log.atInfo().log("migrated from format 1");
-  }
-
   /** The steps that are still needed, in order. */
   List<Step> steps() throws IOException {
-    boolean oldDirectory = KeptDefaults.isFormatOne(directory.path());
+    boolean oldDirectory = isFormatOne(directory.path());
     OptionalLong oldFile = FormatOneFile.identity(config.database());
     List<Step> steps = new ArrayList<>();
     if (oldFile.isPresent()) {
@@ -80,7 +48,7 @@ public final class FormatOneMigration {
       steps.add(() -> FormatOneFile.convert(config.database()));
     }
     if (oldDirectory) {
-      steps.add(this::keepDefaults);
+
       // Only transfers that were under way, in a format that the store would refuse.
       steps.add(() -> FileTrees.delete(directory.snapshots()));
       steps.add(this::convertEpoch);
@@ -112,8 +80,12 @@ public final class FormatOneMigration {
     return new FormatOneCopy(directory.path());
   }
 
-  private void keepDefaults() throws IOException {
-    KeptDefaults.read(directory.path()).store(config);
+  /** Whether a node's directory has format 1, in which a start has no random part. */
+  static boolean isFormatOne(Path directory) throws IOException {
+    Path generation = directory.resolve("generation");
+    return NodeDirectory.hasIdentity(directory)
+        && Files.exists(generation)
+        && Files.readString(generation).matches("[0-9]+");
   }
 
   /** Format 1 kept only the newest epoch, so none of its epochs can prove an older directory. */
@@ -126,7 +98,7 @@ public final class FormatOneMigration {
     if (old.getFormat() == 1) {
       OpenedEpochs.Builder epochs =
           OpenedEpochs.newBuilder()
-              .setFormat(2)
+              .setFormat(3)
               .setSince(EpochNumber.LAST_OF_FORMAT_ONE)
               .addOpened(old.getEpoch());
       DurableFile.write(file, epochs.build().toByteArray());
@@ -135,8 +107,7 @@ public final class FormatOneMigration {
 
   private void convertIdentity() throws IOException {
     NodeIdentity old = directory.identity().orElseThrow();
-    directory.identity(
-        old.toBuilder().setFormat(ClusterFormat.SUPPORTED).setFromFormatOne(true).build());
+    directory.identity(old.toBuilder().setFromFormatOne(true).build());
   }
 
   /** Format 1 numbered the file first, so after a crash the file is one start ahead. */

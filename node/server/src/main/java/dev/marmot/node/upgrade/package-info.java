@@ -1,5 +1,6 @@
 /**
- * Migrates a node of format 1 at its first start with this version (docs/operations/upgrade.md).
+ * Converts the stored data of a node at its first start with this version
+ * (docs/operations/upgrade.md).
  */
 @NullMarked
 package dev.marmot.node.upgrade;

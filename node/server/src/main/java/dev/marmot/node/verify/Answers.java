@@ -63,7 +63,7 @@ final class Answers {
             });
     if (request.getIndexes()) {
       mirror.get().ifPresent(it -> compareMirror(it, hashes, without, reply));
-      reply.setComparesIndexes(true);
+
       reading
           .indexes()
           .forEach(

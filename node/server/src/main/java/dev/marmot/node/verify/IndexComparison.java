@@ -22,21 +22,16 @@ record IndexComparison(int compared, List<DifferingTable> differences, List<Stri
   static final IndexComparison NONE = new IndexComparison(0, List.of(), List.of());
 
   /**
-   * @param replies by node; those of an older release take no part
+   * @param replies by node
    * @param members how many nodes there are, whether they answered or not
    */
   static IndexComparison of(Map<Integer, VerifyHashesReply> replies, int members) {
     Map<String, Map<Integer, VerifiedIndex>> indexes = new TreeMap<>();
-    Set<Integer> nodes = new TreeSet<>();
+    Set<Integer> nodes = new TreeSet<>(replies.keySet());
     List<String> notCompared = new ArrayList<>();
     for (Map.Entry<Integer, VerifyHashesReply> reply : replies.entrySet()) {
       for (VerifiedIndex index : reply.getValue().getIndexesList()) {
         indexes.computeIfAbsent(index.getName(), n -> new TreeMap<>()).put(reply.getKey(), index);
-      }
-      if (reply.getValue().getComparesIndexes()) {
-        nodes.add(reply.getKey());
-      } else {
-        notCompared.add("search indexes of node " + reply.getKey() + ": it runs an older release");
       }
     }
     int compared = 0;

@@ -75,22 +75,6 @@ class ComparisonTest {
   }
 
   @Test
-  void foundingFormat_isTheOldestFounders_untilTheClusterHasBegun() {
-    says(1);
-    known.put(2, content(2).toBuilder().setSupportedFormat(6).build());
-    assertThat(Comparison.foundingFormat(1, THREE, known)).isEmpty();
-
-    known.put(3, content(3).toBuilder().setSupportedFormat(5).build());
-    assertThat(Comparison.foundingFormat(1, THREE, known)).hasValue(5);
-
-    known.put(3, content(3).toBuilder().setSupportedFormat(6).build());
-    assertThat(Comparison.foundingFormat(1, THREE, known)).hasValue(6);
-
-    known.put(3, known.get(3).toBuilder().setBegan(true).build());
-    assertThat(Comparison.foundingFormat(1, THREE, known)).isEmpty();
-  }
-
-  @Test
   void sameRowsUnderOtherSchemas_differ_unlessOneIsTaken() {
     for (int node : THREE) {
       FirstContent content = content(node, table("t", 1, "a"));

@@ -40,13 +40,7 @@ class JoiningTest {
     for (String pattern : excluded) {
       identity.addExcluded(pattern);
     }
-    return DescribeReply.newBuilder().setIdentity(identity).setClusterFormat(5).build();
-  }
-
-  @Test
-  void aClusterFromBeforeThePredecessor_isRefused() {
-    assertThat(refusal(shop().toBuilder().setClusterFormat(4).build()))
-        .contains("uses format 4", "stop all its nodes");
+    return DescribeReply.newBuilder().setIdentity(identity).build();
   }
 
   @Test

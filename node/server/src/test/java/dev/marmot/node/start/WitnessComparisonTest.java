@@ -39,15 +39,4 @@ class WitnessComparisonTest {
     assertThat(Comparison.decide(2, MEMBERS, Map.of(2, said(2, 6), 3, witness)))
         .isInstanceOf(Comparison.Differing.class);
   }
-
-  @Test
-  void aFounderFromBeforeThePredecessor_keepsTheClusterFromBeginning() {
-    FirstContent old = said(2, 5).toBuilder().setSupportedFormat(4).build();
-    assertThat(Comparison.refuseOld(1, Map.of(2, old, 3, said(3, 0))))
-        .get()
-        .asString()
-        .contains("upgrade node 2");
-    assertThat(Comparison.refuseOld(1, Map.of(2, old.toBuilder().setSupportedFormat(5).build())))
-        .isEmpty();
-  }
 }

@@ -11,9 +11,8 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 class IndexComparisonTest {
-  private static final VerifyHashesReply OLDER_RELEASE = VerifyHashesReply.getDefaultInstance();
-  private static final VerifyHashesReply NO_INDEX =
-      VerifyHashesReply.newBuilder().setComparesIndexes(true).build();
+
+  private static final VerifyHashesReply NO_INDEX = VerifyHashesReply.getDefaultInstance();
 
   private static VerifyHashesReply has(long digest, String problem) {
     return NO_INDEX.toBuilder()
@@ -39,14 +38,6 @@ class IndexComparisonTest {
   void indexThatANodeLacks_isMissingThere() {
     assertThat(compare(has(0, ""), has(0, ""), NO_INDEX).differences().get(0).getMissingList())
         .containsExactly(3);
-  }
-
-  @Test
-  void olderRelease_isNamed_andNoDifference() {
-    assertThat(compare(has(7, ""), OLDER_RELEASE, has(7, "")))
-        .isEqualTo(
-            new IndexComparison(
-                1, List.of(), List.of("search indexes of node 2: it runs an older release")));
   }
 
   @Test

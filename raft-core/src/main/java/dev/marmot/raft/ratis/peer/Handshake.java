@@ -46,8 +46,8 @@ final class Handshake {
   private static final String SAME_TLS =
       "give tls-cert, tls-key and tls-ca to all nodes or to none";
 
-  private static final String UPGRADE =
-      "stop all nodes of that version, and start them with the new one";
+  private static final String SAME_VERSION =
+      "stop all nodes of the older version, and start them with the newer one";
 
   private final Socket socket;
   private final Trust trust;
@@ -197,7 +197,8 @@ final class Handshake {
       throw new DistrustException("the caller has no cluster secret; " + SAME_SECRET);
     }
     if (trust.secret().isPresent() && !encrypted) {
-      throw new DistrustException("the caller is too old to encrypt with the secret; " + UPGRADE);
+      throw new DistrustException(
+          "the caller is too old to encrypt with the secret; " + SAME_VERSION);
     }
     if (trust.asksForProof() && caller(hello).isEmpty()) {
       throw new DistrustException("the caller does not say which node it is");
@@ -232,11 +233,15 @@ final class Handshake {
     }
   }
 
-  private void checkFormat(String whose, int format) throws DistrustException {
-    if (format < trust.minFormat()) {
+  private static void checkFormat(String whose, int format) throws DistrustException {
+    if (format != PeerIdentity.FORMAT) {
       throw new DistrustException(
-          "%s is incompatible: it is too old to run beside an upgraded node; %s"
-              .formatted(whose, UPGRADE));
+          "%s is incompatible: it is too %s to run beside a node of format %d; %s"
+              .formatted(
+                  whose,
+                  format < PeerIdentity.FORMAT ? "old" : "new",
+                  PeerIdentity.FORMAT,
+                  SAME_VERSION));
     }
   }
 
@@ -335,7 +340,7 @@ final class Handshake {
           trust.tls().isPresent()
               ? "it does not speak TLS; " + SAME_TLS
               : "it has no cluster secret, or is too old to encrypt with it; %s, or %s"
-                  .formatted(SAME_SECRET, UPGRADE),
+                  .formatted(SAME_SECRET, SAME_VERSION),
           failure);
     }
     return new DistrustException(

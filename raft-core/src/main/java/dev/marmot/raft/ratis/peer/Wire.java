@@ -102,13 +102,7 @@ final class Wire implements AutoCloseable {
     if (greeting.length == 0) {
       throw new EOFException();
     }
-    if (GrpcPeers.isServer(greeting)) {
-      throw new ProtocolException(GrpcPeers.ANSWERS);
-    }
-    if (GrpcPeers.isClient(greeting)) {
-      GrpcPeers.refuse(socket.getOutputStream());
-      throw new DistrustException(GrpcPeers.CALLS);
-    }
+
     if (!Arrays.equals(greeting, GREETING)) {
       boolean node =
           greeting.length >= NAME_LENGTH

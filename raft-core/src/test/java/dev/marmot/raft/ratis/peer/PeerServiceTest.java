@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import dev.marmot.proto.v1.PeerHello;
+import dev.marmot.proto.v1.PeerReply;
 import dev.marmot.raft.Audience;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
@@ -19,8 +21,6 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.time.Duration;
-import java.util.HexFormat;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -30,6 +30,8 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Calls between nodes that lead to other calls. */
 class PeerServiceTest {
@@ -57,39 +59,35 @@ class PeerServiceTest {
     return new PeerLink(of("test", TWO), new Member(node, "127.0.0.1", server.port()), timer);
   }
 
-  @Test
-  void aGrpcServer_isReportedAsANodeOfFormatOne() throws Exception {
-    try (ServerSocket old = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+  @ParameterizedTest
+  @CsvSource({"0, old", "6, old", "8, new"})
+  void aCalleeOfAnotherFormat_isRefused(int format, String age) throws Exception {
+    try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         PeerLink link =
             new PeerLink(
-                of("test", TWO), new Member(ONE, "127.0.0.1", old.getLocalPort()), timer)) {
+                of("test", TWO), new Member(ONE, "127.0.0.1", other.getLocalPort()), timer)) {
       CompletableFuture<ByteString> call = link.call("hello", ByteString.EMPTY, PATIENCE);
-      try (Socket caller = old.accept()) {
-        caller.getOutputStream().write(HexFormat.of().parseHex("00000604000000000000037fffffff"));
+      try (Socket caller = other.accept()) {
+        new Wire(caller, caller.getInputStream(), caller.getOutputStream())
+            .greet(PeerReply.newBuilder().setFormat(format).build());
 
-        assertThatThrownBy(call::join).hasMessageContaining("its version is incompatible");
+        assertThatThrownBy(call::join)
+            .hasMessageContaining("its version is incompatible: it is too " + age)
+            .hasMessageContaining("stop all nodes of the older version");
       }
     }
   }
 
-  @Test
-  void aNodeBelowTheClustersFormat_isRefusedAtEitherEnd() throws Exception {
-    Trust newer = Trust.NONE.inFormat(PeerIdentity.FORMAT + 1);
-    try (PeerServer old = serve(ONE, Map.of());
-        PeerServer upgraded =
-            PeerServer.open(
-                "127.0.0.1", 0, new PeerService(new PeerIdentity("test", ONE, newer), Map.of()));
-        PeerLink fromOld = link(ONE, upgraded);
-        PeerLink toOld =
-            new PeerLink(
-                new PeerIdentity("test", TWO, newer),
-                new Member(ONE, "127.0.0.1", old.port()),
-                timer)) {
-      for (PeerLink link : List.of(fromOld, toOld)) {
-        assertThatThrownBy(() -> link.call("hello", ByteString.EMPTY, PATIENCE).join())
-            .hasMessageContaining("version is incompatible")
-            .hasMessageContaining("stop all nodes of that version");
-      }
+  @ParameterizedTest
+  @CsvSource({"0, old", "6, old", "8, new"})
+  void aCallerOfAnotherFormat_isToldWhatToDo(int format, String age) throws Exception {
+    try (PeerServer server = serve(ONE, Map.of());
+        Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
+      Wire wire = new Wire(socket, socket.getInputStream(), socket.getOutputStream());
+      wire.greet(PeerHello.newBuilder().setCluster("test").setCaller(2).setFormat(format).build());
+
+      assertThat(wire.greeted(PeerReply.parser()).getError())
+          .contains("it is too " + age, "stop all nodes of the older version");
     }
   }
 

@@ -3,7 +3,6 @@ package dev.marmot.node.replication.order;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
-import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.proto.v1.Chunk;
 import dev.marmot.proto.v1.OrderItem;
 import dev.marmot.proto.v1.OrderLogEntry;
@@ -11,6 +10,7 @@ import dev.marmot.proto.v1.Record;
 import dev.marmot.proto.v1.SchemaPart;
 import dev.marmot.proto.v1.ShardEntry;
 import dev.marmot.raft.LogId;
+import dev.marmot.raft.PeerIdentity;
 import dev.marmot.sqlite.codec.CodecException;
 import dev.marmot.sqlite.codec.CreateText;
 import java.util.List;
@@ -24,11 +24,9 @@ import java.util.Optional;
  * applies it, so who does not must stop.
  */
 public final class EntryParser {
-  /** What this version writes wherever it is enough. */
-  public static final int CURRENT = 1;
 
-  /** The newest that it reads. */
-  public static final int NEWEST = ClusterFormat.SUPPORTED;
+  /** What this version writes, and the newest that it reads. */
+  public static final int NEWEST = PeerIdentity.FORMAT;
 
   /** Far more chunks than the largest change set has. */
   private static final int MOST_CHUNKS = 1 << 20;

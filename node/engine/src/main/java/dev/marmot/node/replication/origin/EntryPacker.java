@@ -53,7 +53,7 @@ public final class EntryPacker {
 
   private static final class Draft {
     private final ShardEntry.Builder builder =
-        ShardEntry.newBuilder().setFormat(EntryParser.CURRENT);
+        ShardEntry.newBuilder().setFormat(EntryParser.NEWEST);
     private final List<Attempt> attempts = new ArrayList<>();
     private int bytes;
 

@@ -28,7 +28,7 @@ class CompletenessTest {
     chunk.setIndex(index).setCount(count);
     ByteString entry =
         ShardEntry.newBuilder()
-            .setFormat(EntryParser.CURRENT)
+            .setFormat(EntryParser.NEWEST)
             .addChunks(chunk)
             .build()
             .toByteString();

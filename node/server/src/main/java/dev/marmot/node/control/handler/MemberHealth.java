@@ -10,6 +10,7 @@ import dev.marmot.proto.v1.NodeSummary;
 import dev.marmot.proto.v1.StatusReply;
 import dev.marmot.proto.v1.StatusRequest;
 import dev.marmot.raft.LogStatus;
+import dev.marmot.raft.PeerIdentity;
 import dev.marmot.raft.RaftNode;
 import java.time.Duration;
 import java.time.Instant;
@@ -177,7 +178,7 @@ public final class MemberHealth {
             .addAllWarnings(readiness.warnings())
             .setPositionIndex(position())
             .setPeerSecurity(config.security().words())
-            .setClusterFormat(peers.clusterFormat())
+            .setClusterFormat(PeerIdentity.FORMAT)
             .setUptimeSeconds(summary.getUptimeSeconds())
             .addAllMembers(MemberStatuses.of(config.self(), raft, peers, position(), summary));
     config

@@ -1,6 +1,5 @@
 package dev.marmot.node.control.handler;
 
-import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.peer.PeerWatch;
 import dev.marmot.node.peer.PeerWatch.Peer;
 import dev.marmot.node.start.Version;
@@ -8,6 +7,7 @@ import dev.marmot.proto.v1.MemberStatus;
 import dev.marmot.proto.v1.NodeSummary;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
+import dev.marmot.raft.PeerIdentity;
 import dev.marmot.raft.RaftNode;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,7 +32,7 @@ final class MemberStatuses {
                   .setPosition(position)
                   .setSummary(summary)
                   .setVersion(Version.current())
-                  .setSupportedFormat(ClusterFormat.SUPPORTED)
+                  .setSupportedFormat(PeerIdentity.FORMAT)
               : other(peers.peer(member.id()));
       members.add(
           status
@@ -82,6 +82,7 @@ final class MemberStatuses {
     peer.flatMap(Peer::summary).ifPresent(status::setSummary);
     return status
         .setVersion(status.getSummary().getVersion())
-        .setSupportedFormat(peer.map(Peer::supportedFormat).orElse(0));
+        .setSupportedFormat(
+            peer.filter(it -> it.heardNanos() != 0).isPresent() ? PeerIdentity.FORMAT : 0);
   }
 }

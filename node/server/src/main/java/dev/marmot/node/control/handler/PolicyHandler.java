@@ -2,7 +2,6 @@ package dev.marmot.node.control.handler;
 
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
-import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.proto.v1.ChangePolicyRequest;
 import dev.marmot.proto.v1.Fence;
 import dev.marmot.proto.v1.PolicyReply;
@@ -66,13 +65,7 @@ record PolicyHandler(NodeParts node) {
             "remove: the policy has no rule `%s`; see `marmot policy`".formatted(rule));
       }
     }
-    for (PolicyRule rule : added) {
-      if (node.peers().clusterFormat() < ClusterFormat.DECIDING && view().needsFormatSix(rule)) {
-        throw ClusterFaults.invalid(
-            "add: nodes of 1.1.0 do not know the rule `%s`; upgrade all nodes first"
-                .formatted(rule));
-      }
-    }
+
     List<String> problems =
         request.getForce() ? List.of() : view().problems(present.changed(added, removed), added);
     if (!problems.isEmpty()) {

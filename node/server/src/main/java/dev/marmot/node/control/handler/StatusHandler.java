@@ -12,6 +12,7 @@ import dev.marmot.proto.v1.StatusReply;
 import dev.marmot.proto.v1.StatusRequest;
 import dev.marmot.proto.v1.TableStatus;
 import dev.marmot.raft.LogStatus;
+import dev.marmot.raft.PeerIdentity;
 import dev.marmot.raft.RaftNode;
 import dev.marmot.sqlite.FileInDoubtException;
 import dev.marmot.sqlite.KeptCounts;
@@ -57,7 +58,7 @@ record StatusHandler(
         .setLargeTransaction(replicator.counts().largeTransaction())
         .setLongestApplyMillis(replicator.counts().longestMillis())
         .setPeerSecurity(config.security().words())
-        .setClusterFormat(node.peers().clusterFormat())
+        .setClusterFormat(PeerIdentity.FORMAT)
         .setRefusedEntries(replicator.chunks().unreadable().count())
         .setSplits(replicator.counts().splits())
         .setPrimary(new PrimaryHandler(node).status())

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
-import dev.marmot.node.format.ClusterFormat;
 import dev.marmot.node.peer.PeerWatch;
 import dev.marmot.proto.v1.DrainReply;
 import dev.marmot.proto.v1.DrainRequest;
@@ -50,11 +49,7 @@ class ShardsHandlerTest {
       new ShardsHandler(
           new NodeId(1),
           raft,
-          new PeerWatch(
-              raft,
-              new NodeId(1),
-              NodeIdentity.getDefaultInstance(),
-              new ClusterFormat(ClusterFormat.SUPPORTED, format -> {})),
+          new PeerWatch(raft, new NodeId(1), NodeIdentity.getDefaultInstance()),
           status -> status.log().isOrderLog() ? 50 : status.committed());
   private final RemoveHandler removal =
       new RemoveHandler(

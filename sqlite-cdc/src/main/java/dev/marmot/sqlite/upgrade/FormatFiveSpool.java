@@ -1,10 +1,13 @@
-package dev.marmot.sqlite.feed;
+package dev.marmot.sqlite.upgrade;
 
 import dev.marmot.proto.v1.FeedPiece;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.Statements;
+import dev.marmot.sqlite.feed.PieceCutter;
+import dev.marmot.sqlite.feed.Spool;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -22,13 +25,12 @@ final class FormatFiveSpool {
 
   private FormatFiveSpool() {}
 
-  static boolean isIn(Connection mirror) throws SQLException {
-    return Statements.number(mirror, "SELECT 1 FROM sqlite_schema WHERE name='" + JOINED + "'")
-        != 0;
-  }
-
-  /** In a transaction. An open transaction of the feed ends at the mirror's position. */
-  static void convert(Connection mirror, Spool spool) throws SQLException {
+  /** In a write transaction. An open transaction of the feed ends at the mirror's position. */
+  static void convert(Connection mirror) throws SQLException {
+    if (Statements.number(mirror, "SELECT 1 FROM sqlite_schema WHERE name='" + JOINED + "'") == 0) {
+      return;
+    }
+    Spool spool = new Spool(mirror, InstantSource.system());
     List<Joined> all = new ArrayList<>();
     try (Query list = new Query(mirror, "SELECT first,last,millis FROM " + JOINED)) {
       list.forEach(row -> all.add(new Joined(row.number(0), row.number(1), row.number(2))));
@@ -37,6 +39,7 @@ final class FormatFiveSpool {
       mark(mirror, joined.last() == OPEN ? close(mirror, spool, joined.first()) : joined);
     }
     Statements.execute(mirror, "DROP TABLE " + JOINED);
+    Statements.execute(mirror, "DROP TABLE IF EXISTS __marmot__decision_floor");
     Statements.execute(mirror, "DROP TABLE IF EXISTS __marmot__feed_unrepaired");
   }
 

@@ -1,8 +1,10 @@
-package dev.marmot.sqlite.hooks;
+package dev.marmot.sqlite.upgrade;
 
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.SchemaEdit;
 import dev.marmot.sqlite.db.Statements;
+import dev.marmot.sqlite.hooks.BlockSql;
+import dev.marmot.sqlite.hooks.HookSql;
 import dev.marmot.sqlite.keys.BlockTable;
 import dev.marmot.sqlite.schema.SchemaReader;
 import dev.marmot.sqlite.schema.TableSchema;

@@ -1,4 +1,4 @@
-package dev.marmot.sqlite.feed;
+package dev.marmot.sqlite.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -7,6 +7,9 @@ import dev.marmot.sqlite.StagedReplica;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.db.Statements;
+import dev.marmot.sqlite.feed.Mirror;
+import dev.marmot.sqlite.feed.MirrorReader;
+import dev.marmot.sqlite.feed.Spool;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.nio.file.Path;
@@ -58,6 +61,7 @@ class FormatFiveSpoolTest {
     }
 
     for (int starts = 0; starts < 2; starts++) {
+      FileUpgrade.run(file);
       Mirror.open(file, OPTIONS).close();
       try (MirrorReader reader = new MirrorReader(file, OPTIONS, -1)) {
         assertThat(reader.next())

@@ -1,8 +1,9 @@
-package dev.marmot.sqlite.hooks;
+package dev.marmot.sqlite.upgrade;
 
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.SchemaEdit;
 import dev.marmot.sqlite.db.Statements;
+import dev.marmot.sqlite.hooks.HookSql;
 import dev.marmot.sqlite.schema.SchemaReader;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
@@ -21,10 +22,10 @@ import java.util.regex.Pattern;
  * Stateless.
  *
  * <p>The texts are edited in {@code sqlite_schema}, which changes no row. The triggers keep their
- * places there ({@link TriggerMarker}), and the remembered schema cookie advances with the file's,
+ * places there ({@code TriggerMarker}), and the remembered schema cookie advances with the file's,
  * so capture does not take the edit for a migration.
  */
-public final class OlderTexts {
+final class OlderTexts {
   private static final Pattern UNTYPED = Pattern.compile("(?<=[(, ])(value|x|k\\d+)(?=[,)])");
   private static final Pattern UNMARKED =
       Pattern.compile(
@@ -39,7 +40,7 @@ public final class OlderTexts {
   private OlderTexts() {}
 
   /** Does nothing to a file of this release. In a write transaction. */
-  public static void rewrite(Connection connection) throws SQLException {
+  static void rewrite(Connection connection) throws SQLException {
     rewriteFormatTwo(connection);
     OlderBlocks.rewrite(connection);
   }

@@ -1,8 +1,0 @@
-/**
- * Decides which format the members of a cluster use with each other
- * (docs/reference/formats.md#releases).
- */
-@NullMarked
-package dev.marmot.node.format;
-
-import org.jspecify.annotations.NullMarked;
