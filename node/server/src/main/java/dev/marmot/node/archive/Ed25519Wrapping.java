@@ -5,7 +5,7 @@ import com.exceptionfactory.jagged.framework.crypto.CipherKey;
 import com.exceptionfactory.jagged.framework.crypto.EncryptedFileKey;
 import com.exceptionfactory.jagged.framework.crypto.FileKeyDecryptorFactory;
 import com.exceptionfactory.jagged.framework.crypto.FileKeyEncryptorFactory;
-import dev.marmot.node.feed.event.Hmac;
+import com.google.common.hash.Hashing;
 import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -19,7 +19,6 @@ import java.security.spec.XECPrivateKeySpec;
 import java.security.spec.XECPublicKeySpec;
 import java.util.Arrays;
 import javax.crypto.KeyAgreement;
-import javax.crypto.Mac;
 
 /**
  * Wraps a file key for an {@code ssh-ed25519} recipient as the program age does: X25519 with the
@@ -95,9 +94,9 @@ final class Ed25519Wrapping {
 
   /** One block of HKDF-SHA256 (RFC 5869). */
   private static byte[] derive(byte[] salt, byte[] input) {
-    Mac expand = Hmac.of(Hmac.of(salt).doFinal(input));
-    expand.update("age-encryption.org/v1/ssh-ed25519".getBytes(StandardCharsets.US_ASCII));
-    return expand.doFinal(new byte[] {1});
+    return Hashing.hmacSha256(Hashing.hmacSha256(salt).hashBytes(input).asBytes())
+        .hashString("age-encryption.org/v1/ssh-ed25519\1", StandardCharsets.US_ASCII)
+        .asBytes();
   }
 
   private static byte[] multiply(byte[] scalar, BigInteger point) throws GeneralSecurityException {

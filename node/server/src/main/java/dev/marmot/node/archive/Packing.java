@@ -6,6 +6,8 @@ import com.exceptionfactory.jagged.framework.stream.StandardDecryptingChannelFac
 import com.exceptionfactory.jagged.framework.stream.StandardEncryptingChannelFactory;
 import com.github.luben.zstd.ZstdInputStream;
 import com.github.luben.zstd.ZstdOutputStream;
+import com.google.common.hash.HashFunction;
+import com.google.common.hash.Hashing;
 import dev.marmot.node.text.TextFiles;
 import dev.marmot.sqlite.FileFaults;
 import java.io.IOException;
@@ -18,8 +20,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.security.GeneralSecurityException;
 import java.util.List;
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
 
 /**
  * How files lie in a store: in zstd with its checksum, and with a key also in age, so that the
@@ -68,16 +68,8 @@ public final class Packing {
    * Names content. The names depend on the recipients, so that a new one can open a whole snapshot,
    * and so that the store alone cannot test a guess of the content.
    */
-  Mac namer(String history) {
-    try {
-      Mac mac = Mac.getInstance("HmacSHA256");
-      mac.init(
-          new SecretKeySpec(
-              (history + " " + publicKeys).getBytes(StandardCharsets.UTF_8), mac.getAlgorithm()));
-      return mac;
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("Java lacks HMAC-SHA256", e);
-    }
+  HashFunction namer(String history) {
+    return Hashing.hmacSha256((history + " " + publicKeys).getBytes(StandardCharsets.UTF_8));
   }
 
   /** False with public keys alone. */

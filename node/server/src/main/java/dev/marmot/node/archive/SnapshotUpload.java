@@ -1,5 +1,6 @@
 package dev.marmot.node.archive;
 
+import com.google.common.hash.HashFunction;
 import dev.marmot.directory.BackupFile;
 import dev.marmot.directory.BackupSequence;
 import dev.marmot.node.archive.StoredFile.Sort;
@@ -24,7 +25,6 @@ import java.util.TreeMap;
 import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
-import javax.crypto.Mac;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -206,15 +206,16 @@ final class SnapshotUpload {
   }
 
   private void putChunks(boolean directory) throws IOException {
-    Mac namer = archive.packing().namer(history);
+    HashFunction namer = archive.packing().namer(history);
     Chunker chunker =
         new Chunker(
-            ByteBuffer.wrap(namer.doFinal()).getLong(),
+            ByteBuffer.wrap(namer.newHasher().hash().asBytes()).getLong(),
             Files.size(snapshot),
-            (chunk, length) -> {
-              namer.update(chunk, 0, length);
-              add(StoredChunk.content(namer.doFinal()), chunk, length);
-            });
+            (chunk, length) ->
+                add(
+                    StoredChunk.content(namer.hashBytes(chunk, 0, length).asBytes()),
+                    chunk,
+                    length));
     if (directory) {
       BackupSequence.state(snapshot).writeDelimitedTo(chunker);
       chunker.endChunk();

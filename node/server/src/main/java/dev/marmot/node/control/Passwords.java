@@ -1,5 +1,6 @@
 package dev.marmot.node.control;
 
+import com.google.common.hash.Hashing;
 import dev.marmot.node.config.AuthKey;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.trust.User;
@@ -7,7 +8,6 @@ import dev.marmot.node.trust.Users;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
 import java.util.Map;
 import java.util.Optional;
@@ -111,10 +111,6 @@ final class Passwords {
   }
 
   private static byte[] digest(String text) {
-    try {
-      return MessageDigest.getInstance("SHA-256").digest(text.getBytes(StandardCharsets.UTF_8));
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java has SHA-256", e);
-    }
+    return Hashing.sha256().hashString(text, StandardCharsets.UTF_8).asBytes();
   }
 }

@@ -1,5 +1,6 @@
 package dev.marmot.node.trust;
 
+import com.google.common.hash.Hashing;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
@@ -9,8 +10,6 @@ import java.util.HexFormat;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
 
 /**
  * Lets a server join: {@code marmot1.ID.EXPIRY.SECRET.PIN}, in hexadecimal. Immutable.
@@ -38,11 +37,10 @@ public record JoinToken(String id, Instant expires, String secret, String pin) {
   /** Returns the only valid token with this id and expiry. */
   public static JoinToken signed(KeyedCertificate authority, String id, Instant expires)
       throws GeneralSecurityException {
-    Mac mac = Mac.getInstance("HmacSHA256");
-    mac.init(new SecretKeySpec(authority.key().getEncoded(), "HmacSHA256"));
     byte[] secret =
-        mac.doFinal(
-            (PREFIX + id + "." + expires.getEpochSecond()).getBytes(StandardCharsets.US_ASCII));
+        Hashing.hmacSha256(authority.key().getEncoded())
+            .hashString(PREFIX + id + "." + expires.getEpochSecond(), StandardCharsets.US_ASCII)
+            .asBytes();
     return new JoinToken(
         id,
         expires,

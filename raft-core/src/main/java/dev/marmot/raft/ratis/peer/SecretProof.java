@@ -1,13 +1,11 @@
 package dev.marmot.raft.ratis.peer;
 
+import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import dev.marmot.proto.v1.PeerHello;
 import java.nio.charset.StandardCharsets;
-import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.security.SecureRandom;
-import javax.crypto.Mac;
-import javax.crypto.spec.SecretKeySpec;
 
 /**
  * Shows that both ends of one connection know the cluster secret, without sending it: HMAC-SHA256
@@ -20,7 +18,7 @@ import javax.crypto.spec.SecretKeySpec;
  *     (compare RFC 5929)
  */
 record SecretProof(PeerHello hello, ByteString challenge, ByteString channel) {
-  private static final String HMAC = "HmacSHA256";
+
   private static final int NONCE_BYTES = 32;
 
   /** Who proves. It is a part of the proof, so that nobody can send one back as his own. */
@@ -36,18 +34,13 @@ record SecretProof(PeerHello hello, ByteString challenge, ByteString channel) {
   }
 
   ByteString of(End end, byte[] key) {
-    try {
-      Mac mac = Mac.getInstance(HMAC);
-      mac.init(new SecretKeySpec(key, HMAC));
-      mac.update(
-          ("marmot " + end + " " + challenge.size() + " ").getBytes(StandardCharsets.US_ASCII));
-      mac.update(challenge.toByteArray());
-      mac.update(channel.toByteArray());
-      return ByteString.copyFrom(mac.doFinal(hello.toByteArray()));
-    } catch (GeneralSecurityException e) {
-      throw new IllegalStateException(
-          "cannot prove the cluster secret: this Java has no " + HMAC, e);
-    }
+    return ByteString.copyFrom(
+        Hashing.hmacSha256(key)
+            .newHasher()
+            .putString("marmot " + end + " " + challenge.size() + " ", StandardCharsets.US_ASCII)
+            .putBytes(challenge.concat(channel).concat(hello.toByteString()).toByteArray())
+            .hash()
+            .asBytes());
   }
 
   /** Compares in a time that does not depend on where the proofs differ. */

@@ -2,6 +2,8 @@ package dev.marmot.node.feed.event;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
+import com.google.common.hash.HashFunction;
+import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import dev.marmot.node.feed.event.ChangeEvent.Kind;
 import dev.marmot.proto.v1.FeedPiece;
@@ -13,7 +15,6 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -80,8 +81,9 @@ public final class EventWriter {
       return "";
     }
     String key = hashKey.filter(given -> !filter.hashed().globs().isEmpty()).orElse("marmot");
-    byte[] digest = Hmac.of(key).doFinal(filter.description().getBytes(StandardCharsets.UTF_8));
-    return "/" + HexFormat.of().formatHex(digest, 0, 8);
+    HashFunction mac = Hashing.hmacSha256(key.getBytes(StandardCharsets.UTF_8));
+    return "/"
+        + mac.hashString(filter.description(), StandardCharsets.UTF_8).toString().substring(0, 16);
   }
 
   /** Takes the next piece. A position of which nothing passes the filter has no events. */

@@ -1,6 +1,8 @@
 package dev.marmot.node.feed.event;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import com.google.common.hash.HashFunction;
+import com.google.common.hash.Hashing;
 import dev.marmot.sqlite.SqliteValue;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -8,9 +10,7 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
-import java.util.HexFormat;
 import java.util.Optional;
-import javax.crypto.Mac;
 
 /**
  * Values in JSON, so that no storage class and no bit is lost (docs/guides/change-feed.md#values).
@@ -21,11 +21,11 @@ final class ValueJson {
   private static final long MOST_EXACT = (1L << 53) - 1;
 
   private final Charset charset;
-  private final Optional<Mac> hash;
+  private final Optional<HashFunction> hash;
 
   ValueJson(Charset charset, Optional<String> hashKey) {
     this.charset = charset;
-    this.hash = hashKey.map(Hmac::of);
+    this.hash = hashKey.map(key -> Hashing.hmacSha256(key.getBytes(StandardCharsets.UTF_8)));
   }
 
   void write(JsonGenerator json, SqliteValue value, EventFilter.Treatment treatment)
@@ -33,7 +33,7 @@ final class ValueJson {
     if (value == SqliteValue.Null.NULL || treatment == EventFilter.Treatment.OMITTED) {
       json.writeNull();
     } else if (treatment == EventFilter.Treatment.HASHED) {
-      json.writeString(HexFormat.of().formatHex(hash.orElseThrow().doFinal(bytes(value))));
+      json.writeString(hash.orElseThrow().hashBytes(bytes(value)).toString());
     } else if (value instanceof SqliteValue.Int integer) {
       if (integer.value() >= -MOST_EXACT && integer.value() <= MOST_EXACT) {
         json.writeNumber(integer.value());

@@ -1,6 +1,7 @@
 package dev.marmot.node.feed.sink;
 
-import dev.marmot.node.feed.event.Hmac;
+import com.google.common.hash.Hasher;
+import com.google.common.hash.Hashing;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
@@ -13,7 +14,6 @@ import java.util.Base64;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import javax.crypto.Mac;
 
 /** Signs requests as Standard Webhooks 1.0 specifies. Pure functions. */
 final class WebhookSigner {
@@ -37,18 +37,18 @@ final class WebhookSigner {
       byte[] key =
           serialized.matches() ? Base64.getDecoder().decode(serialized.group(2)) : new byte[0];
       if (key.length > 0 && serialized.group(1).equals("whsec")) {
-        signatures.add(symmetric(Hmac.of(key), prefix, body));
+        signatures.add(symmetric(key, prefix, body));
       } else if (key.length == SEED_BYTES || key.length == 2 * SEED_BYTES) {
         signatures.add(asymmetric(key, prefix, body));
       }
     }
-    signatures.add(symmetric(Hmac.of(secret), prefix, body));
+    signatures.add(symmetric(secret.getBytes(StandardCharsets.UTF_8), prefix, body));
     return String.join(" ", signatures);
   }
 
-  private static String symmetric(Mac mac, byte[] prefix, byte[] body) {
-    mac.update(prefix);
-    return "v1," + Base64.getEncoder().encodeToString(mac.doFinal(body));
+  private static String symmetric(byte[] key, byte[] prefix, byte[] body) {
+    Hasher mac = Hashing.hmacSha256(key).newHasher().putBytes(prefix).putBytes(body);
+    return "v1," + Base64.getEncoder().encodeToString(mac.hash().asBytes());
   }
 
   /** The key is an Ed25519 seed, which the public key may follow. */
