@@ -1,5 +1,7 @@
 package dev.marmot.raft.file;
 
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Parser;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -11,14 +13,32 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Optional;
 import java.util.Set;
 
 /**
- * Writes small files whole: after a crash or a power loss a file has the old or the new content.
- * Stateless; one writer at a time for each file.
+ * Reads and writes small files whole: after a crash or a power loss a file has the old or the new
+ * content. Stateless; one writer at a time for each file.
  */
 public final class DurableFile {
   private DurableFile() {}
+
+  /**
+   * Reads the message that a file holds; empty if there is no file.
+   *
+   * @param remedy what the operator can do about a damaged file
+   */
+  public static <T> Optional<T> read(Path file, Parser<T> parser, String remedy)
+      throws IOException {
+    try {
+      return Files.exists(file)
+          ? Optional.of(parser.parseFrom(Files.readAllBytes(file)))
+          : Optional.empty();
+    } catch (InvalidProtocolBufferException e) {
+      throw new IOException(
+          "cannot read %s: it is damaged (%s); %s".formatted(file, e.getMessage(), remedy), e);
+    }
+  }
 
   /**
    * Replaces the file, and makes its directory if need be; returns when the content is on disk. A

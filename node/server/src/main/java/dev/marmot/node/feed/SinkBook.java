@@ -1,6 +1,5 @@
 package dev.marmot.node.feed;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import dev.marmot.proto.v1.SinkState;
 import dev.marmot.proto.v1.SinkStates;
 import dev.marmot.raft.file.DurableFile;
@@ -46,15 +45,12 @@ final class SinkBook {
   SinkBook(Path file, String cluster) throws IOException {
     this.file = file;
     this.cluster = cluster;
-    try {
-      saved = Files.exists(file) ? SinkStates.parseFrom(Files.readAllBytes(file)) : states();
-    } catch (InvalidProtocolBufferException e) {
-      throw new IOException(
-          ("cannot read %s: it is damaged; delete it, and the node recovers its content from the"
-                  + " other nodes")
-              .formatted(file),
-          e);
-    }
+    saved =
+        DurableFile.read(
+                file,
+                SinkStates.parser(),
+                "delete it, and the node recovers its content from the other nodes")
+            .orElseGet(this::states);
     if (saved.getCluster().equals(cluster)) {
       merge(saved);
     } else { // it was recovered by force: sinks may have seen what is lost now

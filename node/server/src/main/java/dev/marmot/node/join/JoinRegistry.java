@@ -2,7 +2,6 @@ package dev.marmot.node.join;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
-import com.google.protobuf.InvalidProtocolBufferException;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.trust.JoinToken;
@@ -12,7 +11,6 @@ import dev.marmot.proto.v1.TokenStatus;
 import dev.marmot.raft.file.DurableFile;
 import dev.marmot.sqlite.FileFaults;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -37,15 +35,9 @@ final class JoinRegistry {
 
   JoinRegistry(Path file) throws IOException {
     this.file = file;
-    try {
-      this.records =
-          Files.exists(file)
-              ? JoinRecords.parseFrom(Files.readAllBytes(file))
-              : JoinRecords.getDefaultInstance();
-    } catch (InvalidProtocolBufferException e) {
-      throw new IOException(
-          "cannot read %s: it is damaged; copy that file from another member".formatted(file), e);
-    }
+    this.records =
+        DurableFile.read(file, JoinRecords.parser(), "copy that file from another member")
+            .orElse(JoinRecords.getDefaultInstance());
   }
 
   synchronized JoinRecords records() {

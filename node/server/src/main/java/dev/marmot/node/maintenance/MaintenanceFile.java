@@ -1,6 +1,5 @@
 package dev.marmot.node.maintenance;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.proto.v1.MaintenanceState;
@@ -10,7 +9,6 @@ import dev.marmot.raft.PeerMethod;
 import dev.marmot.raft.file.DurableFile;
 import dev.marmot.sqlite.FileFaults;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.Map;
@@ -31,15 +29,9 @@ public final class MaintenanceFile {
   /** Reads it from a node's directory. */
   public MaintenanceFile(Path directory) throws IOException {
     this.file = directory.resolve("maintenance");
-    try {
-      this.state =
-          Files.exists(file)
-              ? MaintenanceState.parseFrom(Files.readAllBytes(file))
-              : MaintenanceState.getDefaultInstance();
-    } catch (InvalidProtocolBufferException e) {
-      throw new IOException(
-          "cannot read %s: it is damaged; copy that file from another member".formatted(file), e);
-    }
+    this.state =
+        DurableFile.read(file, MaintenanceState.parser(), "copy that file from another member")
+            .orElse(MaintenanceState.getDefaultInstance());
   }
 
   public Map<String, PeerHandler> handlers() {

@@ -1,10 +1,8 @@
 package dev.marmot.node.start;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import dev.marmot.proto.v1.WitnessState;
 import dev.marmot.raft.file.DurableFile;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.Consumer;
 
@@ -19,17 +17,12 @@ public final class MemberFile {
   /** Reads it; a missing file is empty. */
   public MemberFile(Path file) throws IOException {
     this.file = file;
-    try {
-      this.state =
-          Files.exists(file)
-              ? WitnessState.parseFrom(Files.readAllBytes(file))
-              : WitnessState.getDefaultInstance();
-    } catch (InvalidProtocolBufferException e) {
-      throw new IOException(
-          "cannot read %s: it is damaged (%s); move the directory aside and start with --join and --replace"
-              .formatted(file, e.getMessage()),
-          e);
-    }
+    this.state =
+        DurableFile.read(
+                file,
+                WitnessState.parser(),
+                "move the directory aside and start with --join and --replace")
+            .orElse(WitnessState.getDefaultInstance());
   }
 
   public WitnessState state() {

@@ -1,11 +1,9 @@
 package dev.marmot.raft.ratis.disk;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import com.google.protobuf.InvalidProtocolBufferException;
 import dev.marmot.proto.v1.RaftState;
 import dev.marmot.raft.file.DurableFile;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -41,17 +39,8 @@ public final class StateFile {
   }
 
   public static Optional<RaftState> read(Path file) throws IOException {
-    if (!Files.exists(file)) {
-      return Optional.empty();
-    }
-    try {
-      return Optional.of(RaftState.parseFrom(Files.readAllBytes(file)));
-    } catch (InvalidProtocolBufferException e) {
-      throw new IOException(
-          "cannot read %s: it is damaged (%s); restore it from a backup"
-              .formatted(file, e.getMessage()),
-          e);
-    }
+
+    return DurableFile.read(file, RaftState.parser(), "restore it from a backup");
   }
 
   public synchronized RaftState state() {

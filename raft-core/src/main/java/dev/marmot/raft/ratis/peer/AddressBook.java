@@ -1,6 +1,5 @@
 package dev.marmot.raft.ratis.peer;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import dev.marmot.proto.v1.MemberAddress;
 import dev.marmot.proto.v1.PresentAddress;
 import dev.marmot.proto.v1.PresentAddresses;
@@ -8,7 +7,6 @@ import dev.marmot.raft.Member;
 import dev.marmot.raft.RaftOptions;
 import dev.marmot.raft.file.DurableFile;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,17 +27,13 @@ public final class AddressBook {
   public AddressBook(RaftOptions options) throws IOException {
     this.file = options.directory().resolve("addresses");
     PresentAddresses none = PresentAddresses.newBuilder().setCluster(options.cluster()).build();
-    try {
-      PresentAddresses read =
-          Files.exists(file) ? PresentAddresses.parseFrom(Files.readAllBytes(file)) : none;
-      known = read.getCluster().equals(options.cluster()) ? read : none;
-    } catch (InvalidProtocolBufferException e) {
-      throw new IOException(
-          ("cannot read %s: it is damaged; delete it, and the node recovers its content from the"
-                  + " other nodes")
-              .formatted(file),
-          e);
-    }
+    known =
+        DurableFile.read(
+                file,
+                PresentAddresses.parser(),
+                "delete it, and the node recovers its content from the other nodes")
+            .filter(read -> read.getCluster().equals(options.cluster()))
+            .orElse(none);
   }
 
   public PresentAddresses all() {
