@@ -1,10 +1,9 @@
 package dev.marmot.node.local;
 
 import dev.marmot.node.config.Address;
+import dev.marmot.node.http.EventLoops;
 import dev.marmot.sqlite.sample.SampleShopException;
 import io.vertx.core.Vertx;
-import io.vertx.core.VertxOptions;
-import io.vertx.core.file.FileSystemOptions;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerRequest;
 
@@ -12,15 +11,7 @@ import io.vertx.core.http.HttpServerRequest;
 public final class SampleApplication implements AutoCloseable {
   private static final int SERVER_ERROR = 500;
 
-  private final Vertx vertx =
-      Vertx.vertx(
-          new VertxOptions()
-              .setEventLoopPoolSize(1)
-              .setUseDaemonThread(true)
-              .setFileSystemOptions(
-                  new FileSystemOptions()
-                      .setFileCachingEnabled(false)
-                      .setClassPathResolvingEnabled(false)));
+  private final Vertx vertx = Vertx.vertx(EventLoops.options());
   private final Pages pages;
   private final HttpServer server;
 

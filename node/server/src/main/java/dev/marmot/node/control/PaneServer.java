@@ -2,7 +2,7 @@ package dev.marmot.node.control;
 
 import dev.marmot.node.config.Address;
 import dev.marmot.node.config.NodeConfig.PaneConfig;
-import dev.marmot.raft.Failures;
+import dev.marmot.node.http.EventLoops;
 import dev.marmot.raft.JobThread;
 import dev.marmot.raft.NetworkFaults;
 import io.vertx.core.Vertx;
@@ -11,13 +11,12 @@ import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.net.SocketAddress;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
@@ -168,17 +167,7 @@ public final class PaneServer implements AutoCloseable {
   }
 
   private static <T> T await(io.vertx.core.Future<T> future) throws IOException {
-    try {
-      return future.toCompletionStage().toCompletableFuture().get(10, TimeUnit.SECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IOException("interrupted", e);
-    } catch (ExecutionException e) {
-      Throwable cause = Failures.root(e);
-      throw new IOException(String.valueOf(cause.getMessage()), cause);
-    } catch (TimeoutException e) {
-      throw new IOException("no answer within 10 s", e);
-    }
+    return EventLoops.await(future.toCompletionStage(), Duration.ofSeconds(10));
   }
 
   @Override

@@ -1,10 +1,9 @@
 package dev.marmot.node.control;
 
+import dev.marmot.node.http.EventLoops;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.ChannelHandler;
 import io.vertx.core.Vertx;
-import io.vertx.core.VertxOptions;
-import io.vertx.core.file.FileSystemOptions;
 import io.vertx.core.impl.transports.NioTransport;
 import io.vertx.core.impl.transports.TransportInternal;
 import io.vertx.core.net.TcpConfig;
@@ -14,7 +13,7 @@ final class PaneVertx {
   private PaneVertx() {}
 
   static Vertx open() {
-    return Vertx.vertx(options());
+    return Vertx.vertx(EventLoops.options());
   }
 
   /** One whose servers hand each connection to somebody first. */
@@ -29,20 +28,8 @@ final class PaneVertx {
           }
         };
     return Vertx.builder()
-        .with(options())
+        .with(EventLoops.options())
         .withTransport(new TransportInternal("nio", true, null, sockets))
         .build();
-  }
-
-  private static VertxOptions options() {
-    return new VertxOptions()
-        .setEventLoopPoolSize(1)
-        .setWorkerPoolSize(1)
-        .setInternalBlockingPoolSize(1)
-        .setUseDaemonThread(true)
-        .setFileSystemOptions(
-            new FileSystemOptions()
-                .setFileCachingEnabled(false)
-                .setClassPathResolvingEnabled(false));
   }
 }

@@ -2,9 +2,9 @@ package dev.marmot.node.proxy;
 
 import dev.marmot.node.config.Address;
 import dev.marmot.node.config.ProxyConfig;
+import dev.marmot.node.http.EventLoops;
 import dev.marmot.node.primary.WriteAccess;
 import dev.marmot.proto.v1.ProxySummary;
-import dev.marmot.raft.Failures;
 import dev.marmot.raft.NetworkFaults;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.PeerHandler;
@@ -22,9 +22,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -229,17 +227,7 @@ public final class HttpProxy implements AutoCloseable {
   }
 
   private static void await(CompletableFuture<?> operation) throws IOException {
-    try {
-      operation.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new IOException("interrupted", e);
-    } catch (ExecutionException e) {
-      Throwable cause = Failures.root(e);
-      throw new IOException(String.valueOf(cause.getMessage()), cause);
-    } catch (TimeoutException e) {
-      throw new IOException("no answer within " + PATIENCE.toSeconds() + " s", e);
-    }
+    var unused = EventLoops.await(operation, PATIENCE);
   }
 
   /** Stops listening, and lets requests in flight finish for a few seconds. */

@@ -1,11 +1,10 @@
 package dev.marmot.node.proxy;
 
+import dev.marmot.node.http.EventLoops;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
-import io.vertx.core.VertxOptions;
-import io.vertx.core.file.FileSystemOptions;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
@@ -16,17 +15,7 @@ import java.util.function.Supplier;
  * The one thread of the proxy. All other classes of this package are confined to it. Thread-safe.
  */
 final class ProxyLoop {
-  private final Vertx vertx =
-      Vertx.vertx(
-          new VertxOptions()
-              .setEventLoopPoolSize(1)
-              .setWorkerPoolSize(1)
-              .setInternalBlockingPoolSize(1)
-              .setUseDaemonThread(true)
-              .setFileSystemOptions(
-                  new FileSystemOptions()
-                      .setFileCachingEnabled(false)
-                      .setClassPathResolvingEnabled(false)));
+  private final Vertx vertx = Vertx.vertx(EventLoops.options());
   private final Context context = vertx.getOrCreateContext();
   private final BodyMemory memory = new BodyMemory();
   private volatile boolean closed;
