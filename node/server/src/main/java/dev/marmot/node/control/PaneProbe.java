@@ -1,19 +1,21 @@
 package dev.marmot.node.control;
 
+import dev.marmot.node.config.Address;
+import dev.marmot.node.trust.Authorities;
 import java.io.IOException;
-import java.io.InputStream;
+import java.net.HttpURLConnection;
 import java.net.InetSocketAddress;
+import java.net.Proxy;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
-import java.nio.charset.StandardCharsets;
-import java.util.Locale;
+import java.net.URI;
 import java.util.Optional;
+import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLException;
 
 /** Finds out whether something answers at an address, and what. Stateless. */
 final class PaneProbe {
   private static final int WAIT_MILLIS = 2_000;
-  private static final int MOST_BYTES = 4_096;
 
   private PaneProbe() {}
 
@@ -43,25 +45,32 @@ final class PaneProbe {
   static Found look(InetSocketAddress address, Optional<ClientTls> tls) {
     Found found = ask(address, tls);
     // A pane that closes just now breaks off as something else would; then nobody is left there.
-    return (found == Found.OTHER || found == Found.DISTRUSTED) && !takesConnections(address)
-        ? Found.NOBODY
-        : found;
+    return found == Found.PANE || takesConnections(address) ? found : Found.NOBODY;
   }
 
   private static Found ask(InetSocketAddress address, Optional<ClientTls> tls) {
-    try (Socket socket = new Socket()) {
+    String server =
+        (tls.isPresent() ? "https://" : "http://")
+            + new Address(address.getHostString(), address.getPort());
+    try {
+      HttpURLConnection call =
+          (HttpURLConnection)
+              URI.create(server + "/healthz").toURL().openConnection(Proxy.NO_PROXY);
+      tls.ifPresent(
+          given ->
+              ((HttpsURLConnection) call)
+                  .setSSLSocketFactory(
+                      Authorities.context(given.own(), given.trusted()).getSocketFactory()));
+      call.setConnectTimeout(WAIT_MILLIS);
+      call.setReadTimeout(WAIT_MILLIS);
+      call.setInstanceFollowRedirects(false);
       try {
-        socket.connect(address, WAIT_MILLIS);
-      } catch (IOException e) {
-        return Found.NOBODY;
+        return call.getResponseCode() > 0 && HttpApi.SERVER.equals(call.getHeaderField("Server"))
+            ? Found.PANE
+            : Found.OTHER;
+      } finally {
+        call.disconnect();
       }
-      socket.setSoTimeout(WAIT_MILLIS);
-      Socket open = tls.isPresent() ? tls.get().over(socket, address.getHostString()) : socket;
-      open.getOutputStream()
-          .write(
-              "GET /healthz HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"
-                  .getBytes(StandardCharsets.US_ASCII));
-      return isPane(head(open.getInputStream())) ? Found.PANE : Found.OTHER;
     } catch (SocketTimeoutException e) {
       return Found.SILENT;
     } catch (SSLException e) {
@@ -69,21 +78,5 @@ final class PaneProbe {
     } catch (IOException e) {
       return Found.OTHER; // it broke off instead of answering
     }
-  }
-
-  private static boolean isPane(String head) {
-    return head.startsWith("HTTP/1.")
-        && head.toLowerCase(Locale.ROOT).contains("\r\nserver: " + HttpApi.SERVER + "\r\n");
-  }
-
-  /** The status line and the headers. */
-  private static String head(InputStream in) throws IOException {
-    StringBuilder head = new StringBuilder();
-    int next = in.read();
-    while (next >= 0 && head.length() < MOST_BYTES && head.indexOf("\r\n\r\n") < 0) {
-      head.append((char) next);
-      next = in.read();
-    }
-    return head.toString();
   }
 }
