@@ -10,6 +10,7 @@ import dev.marmot.sqlite.FileFaults;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
+import java.nio.charset.CharacterCodingException;
 import java.nio.file.InvalidPathException;
 import java.util.List;
 
@@ -45,6 +46,10 @@ record Failure(ExitCode code, List<String> lines) {
   private static String message(String command, Throwable thrown) {
     if (thrown instanceof InvalidPathException path) {
       return "cannot use the path %s: %s".formatted(path.getInput(), PathFaults.reason(path));
+    }
+    if (thrown instanceof CharacterCodingException) {
+      return "cannot do `%s`: the text that it reads is not valid in its encoding; save it as UTF-8"
+          .formatted(command);
     }
     IOException file = thrown instanceof IOException io ? io : null;
     if (thrown instanceof UncheckedIOException unchecked) {

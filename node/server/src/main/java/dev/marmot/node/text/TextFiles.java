@@ -1,8 +1,11 @@
 package dev.marmot.node.text;
 
+import com.google.common.io.CharSource;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.io.Reader;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
@@ -49,13 +52,25 @@ public final class TextFiles {
         .replace("\n" + BYTE_ORDER_MARK, "\n");
   }
 
-  /** Converts a stream of UTF-16 to UTF-8, and passes any other through byte for byte. */
+  /**
+   * Converts a stream of UTF-16 to UTF-8, and passes any other through byte for byte. Reading
+   * damaged UTF-16 throws a {@link java.nio.charset.CharacterCodingException}.
+   */
   public static InputStream withoutUtf16(InputStream in) throws IOException {
     InputStream buffered = new BufferedInputStream(in);
     buffered.mark(2);
     Charset charset = charset(buffered.readNBytes(2));
     buffered.reset();
-    return charset.equals(StandardCharsets.UTF_8) ? buffered : new Utf8Stream(buffered, charset);
+    CharSource text =
+        new CharSource() {
+          @Override
+          public Reader openStream() {
+            return new InputStreamReader(buffered, charset.newDecoder());
+          }
+        };
+    return charset.equals(StandardCharsets.UTF_8)
+        ? buffered
+        : text.asByteSource(StandardCharsets.UTF_8).openStream();
   }
 
   /** Without a mark, the first character is taken to be ASCII, as in YAML 1.2, section 5.2. */
