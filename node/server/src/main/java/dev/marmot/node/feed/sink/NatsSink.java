@@ -127,7 +127,8 @@ final class NatsSink implements ChangeSink {
     if (usesTls(spec)) {
       // In the default mode, the handshake sees an address in place of the host name.
       options
-          .sslContext(HostCheckingContext.around(tls.context()))
+          .sslContext(tls.context())
+          .dataPortType(HostCheckingPort.class.getName())
           .hostnameResolveMode(Options.HostnameResolveMode.HappyEyeballs);
     }
     for (SinkServer server : servers) {
