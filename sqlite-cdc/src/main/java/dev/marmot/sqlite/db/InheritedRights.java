@@ -1,7 +1,5 @@
 package dev.marmot.sqlite.db;
 
-import com.sun.jna.Native;
-import com.sun.jna.NativeLibrary;
 import com.sun.jna.NativeLong;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -21,17 +19,6 @@ public final class InheritedRights {
   private static final int MOST_ACL_BYTES = 64 << 10;
 
   private InheritedRights() {}
-
-  /** Loads JNA at its first use. */
-  private static final class Libc {
-    static {
-      // JNA would unpack itself into the home directory, which may be a replicated one.
-      System.getProperties().putIfAbsent("jna.tmpdir", System.getProperty("java.io.tmpdir"));
-      Native.register(Libc.class, NativeLibrary.getProcess());
-    }
-
-    static native NativeLong lgetxattr(byte[] path, String name, byte[] value, NativeLong size);
-  }
 
   /**
    * Moves a file that no SQLite of this process has open to a free path, where it is private. It is
@@ -66,7 +53,7 @@ public final class InheritedRights {
     byte[] path = (file + "\0").getBytes(Charset.forName(System.getProperty("native.encoding")));
     byte[] acl = new byte[MOST_ACL_BYTES];
     NativeLong length =
-        Libc.lgetxattr(path, "system.posix_acl_access", acl, new NativeLong(acl.length));
+        SystemCalls.lgetxattr(path, "system.posix_acl_access", acl, new NativeLong(acl.length));
     return Arrays.copyOf(acl, Math.max(0, length.intValue()));
   }
 }

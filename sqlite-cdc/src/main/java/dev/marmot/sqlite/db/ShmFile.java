@@ -1,7 +1,6 @@
 package dev.marmot.sqlite.db;
 
 import com.sun.jna.Native;
-import com.sun.jna.NativeLibrary;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -48,22 +47,6 @@ final class ShmFile {
 
   private final int descriptor;
   private final Path file;
-
-  /** Loads JNA at its first use. */
-  private static final class Libc {
-    static {
-      // JNA would unpack itself into the home directory, which may be a replicated one.
-      System.getProperties().putIfAbsent("jna.tmpdir", System.getProperty("java.io.tmpdir"));
-      Native.register(Libc.class, NativeLibrary.getProcess());
-    }
-
-    /** A struct flock has type and whence, start, length, and the holder's process id. */
-    static native int fcntl(int descriptor, int command, long[] lock);
-
-    static native long pread(int descriptor, int[] into, long bytes, long offset);
-
-    static native long pwrite(int descriptor, int[] from, long bytes, long offset);
-  }
 
   /**
    * The write-ahead log at one moment.
@@ -121,7 +104,7 @@ final class ShmFile {
 
   private boolean ask(int command, int first, int last) throws IOException {
     long[] lock = {F_WRLCK, first, last - first + 1L, 0};
-    check(Libc.fcntl(descriptor, command, lock) == 0, "test a lock on");
+    check(SystemCalls.fcntl(descriptor, command, lock) == 0, "test a lock on");
     return (short) lock[0] != F_UNLCK;
   }
 
@@ -135,13 +118,13 @@ final class ShmFile {
   }
 
   private boolean set(int lock, short type) {
-    return Libc.fcntl(descriptor, F_OFD_SETLK, new long[] {type, lock, 1, 0}) == 0;
+    return SystemCalls.fcntl(descriptor, F_OFD_SETLK, new long[] {type, lock, 1, 0}) == 0;
   }
 
   Log log() throws IOException {
     int[] words = new int[LAST_READ_MARK / Integer.BYTES + 1];
     long bytes = (long) words.length * Integer.BYTES;
-    check(Libc.pread(descriptor, words, bytes, 0) == bytes, "read");
+    check(SystemCalls.pread(descriptor, words, bytes, 0) == bytes, "read");
     return new Log(
         words[FRAMES / Integer.BYTES],
         words[COPIED / Integer.BYTES],
@@ -154,7 +137,7 @@ final class ShmFile {
    */
   void clearLastMark() throws IOException {
     if (isOpen() && set(LAST_READ_LOCK, F_WRLCK)) {
-      long written = Libc.pwrite(descriptor, new int[] {UNUSED_MARK}, 4, LAST_READ_MARK);
+      long written = SystemCalls.pwrite(descriptor, new int[] {UNUSED_MARK}, 4, LAST_READ_MARK);
       check(share(LAST_READ_LOCK) && written == 4, "clear a read mark in");
     }
   }
