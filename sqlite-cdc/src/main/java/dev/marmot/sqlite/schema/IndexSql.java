@@ -1,7 +1,6 @@
 package dev.marmot.sqlite.schema;
 
 import dev.marmot.sqlite.schema.SqlTokens.Token;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -24,26 +23,10 @@ public record IndexSql(List<String> terms, Optional<String> where) {
     while (!tokens.get(open).is("ON")) {
       open++;
     }
-    open += 2;
-    List<String> terms = new ArrayList<>();
-    int depth = 0;
-    int start = open + 1;
-    int i = open;
-    for (; i < tokens.size(); i++) {
-      Token token = tokens.get(i);
-      if (token.symbol('(')) {
-        depth++;
-      } else if (token.symbol(')') && --depth == 0) {
-        break;
-      } else if (token.symbol(',') && depth == 1) {
-        terms.add(term(sql, tokens.subList(start, i)));
-        start = i + 1;
-      }
-    }
-    terms.add(term(sql, tokens.subList(start, i)));
-    List<Token> rest = tokens.subList(Math.min(i + 1, tokens.size()), tokens.size());
+    SqlTokens.CommaList list = SqlTokens.list(tokens, open + 2);
+    List<Token> rest = list.rest();
     return new IndexSql(
-        terms,
+        list.items().stream().map(term -> term(sql, term)).toList(),
         rest.isEmpty() || !rest.get(0).is("WHERE")
             ? Optional.empty()
             : Optional.of(SqlTokens.text(sql, withoutSemicolon(rest.subList(1, rest.size())))));

@@ -32,6 +32,35 @@ public final class SqlTokens {
         : sql.substring(part.get(0).start(), part.get(part.size() - 1).end());
   }
 
+  /**
+   * A list in parentheses.
+   *
+   * @param items what its own commas separate
+   * @param rest the tokens after it
+   */
+  public record CommaList(List<List<Token>> items, List<Token> rest) {}
+
+  /** Splits the list whose opening parenthesis is at this index. */
+  public static CommaList list(List<Token> tokens, int open) {
+    List<List<Token>> items = new ArrayList<>();
+    int depth = 0;
+    int start = open + 1;
+    int at = open;
+    for (; at < tokens.size(); at++) {
+      Token token = tokens.get(at);
+      if (token.symbol('(')) {
+        depth++;
+      } else if (token.symbol(')') && --depth == 0) {
+        break;
+      } else if (token.symbol(',') && depth == 1) {
+        items.add(tokens.subList(start, at));
+        start = at + 1;
+      }
+    }
+    items.add(tokens.subList(start, at));
+    return new CommaList(items, tokens.subList(Math.min(at + 1, tokens.size()), tokens.size()));
+  }
+
   private void next() {
     char c = sql.charAt(at);
     if (Character.isWhitespace(c)) {

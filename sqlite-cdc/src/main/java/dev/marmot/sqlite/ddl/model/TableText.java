@@ -4,7 +4,6 @@ import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.SqlTokens;
 import dev.marmot.sqlite.schema.SqlTokens.Kind;
 import dev.marmot.sqlite.schema.SqlTokens.Token;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -75,27 +74,13 @@ public record TableText(
     while (!tokens.get(open).symbol('(')) {
       open++;
     }
-    List<Definition> all = new ArrayList<>();
-    int depth = 0;
-    int start = open + 1;
-    int at = open;
-    for (; at < tokens.size(); at++) {
-      Token token = tokens.get(at);
-      if (token.symbol('(')) {
-        depth++;
-      } else if (token.symbol(')') && --depth == 0) {
-        break;
-      } else if (token.symbol(',') && depth == 1) {
-        all.add(new Definition(tokens.subList(start, at)));
-        start = at + 1;
-      }
-    }
-    all.add(new Definition(tokens.subList(start, at)));
+    SqlTokens.CommaList list = SqlTokens.list(tokens, open);
+    List<Definition> all = list.items().stream().map(Definition::new).toList();
     return new TableText(
         sql,
         all.stream().filter(definition -> !definition.constraint()).toList(),
         all.stream().filter(Definition::constraint).toList(),
-        tokens.subList(Math.min(at + 1, tokens.size()), tokens.size()));
+        list.rest());
   }
 
   /**
