@@ -49,33 +49,24 @@ public record CapturedChanges(
 
   /** The same with other schema changes. */
   public CapturedChanges with(List<SchemaPart> other) {
-    return new CapturedChanges(
-        rows,
-        maxSeq,
-        newest,
-        base,
-        schemaVersion,
-        file,
-        complete,
-        other,
-        atMillis,
-        unfinished,
-        checksums,
-        keys,
-        deferred);
+    return with(rows, other);
   }
 
   /** The same with other rows. */
   public CapturedChanges withRows(List<RowImage> other) {
+    return with(other, schema);
+  }
+
+  private CapturedChanges with(List<RowImage> images, List<SchemaPart> parts) {
     return new CapturedChanges(
-        other,
+        images,
         maxSeq,
         newest,
         base,
         schemaVersion,
         file,
         complete,
-        schema,
+        parts,
         atMillis,
         unfinished,
         checksums,

@@ -207,53 +207,17 @@ public record TableSchema(
 
   /** The same table under another number. */
   public TableSchema withId(long newId) {
-    return new TableSchema(
-        newId,
-        name,
-        keyKind,
-        key,
-        rowidName,
-        columns,
-        uniqueIndexes,
-        userTriggers,
-        numbering,
-        references,
-        ids,
-        shadow);
+    return with(newId, userTriggers, numbering, references, ids);
   }
 
   /** The same table with identities that its names do not tell. */
   public TableSchema identified(Ids newIds) {
-    return new TableSchema(
-        id,
-        name,
-        keyKind,
-        key,
-        rowidName,
-        columns,
-        uniqueIndexes,
-        userTriggers,
-        numbering,
-        references,
-        newIds,
-        shadow);
+    return with(id, userTriggers, numbering, references, newIds);
   }
 
   /** The same table with what the triggers of the file mean for it. */
   TableSchema withTriggers(List<UserTrigger> triggers) {
-    return new TableSchema(
-        id,
-        name,
-        keyKind,
-        key,
-        rowidName,
-        columns,
-        uniqueIndexes,
-        triggers,
-        numbering,
-        references,
-        ids,
-        shadow);
+    return with(id, triggers, numbering, references, ids);
   }
 
   /** Which table it is, whatever its name is now. */
@@ -263,18 +227,23 @@ public record TableSchema(
 
   /** The same table with what its keys mean for others, and theirs for it. */
   public TableSchema withKeys(Numbering other, List<Reference> keysOfOthers) {
+    return with(id, userTriggers, other, keysOfOthers, ids);
+  }
+
+  private TableSchema with(
+      long number, List<UserTrigger> triggers, Numbering keys, List<Reference> parents, Ids names) {
     return new TableSchema(
-        id,
+        number,
         name,
         keyKind,
         key,
         rowidName,
         columns,
         uniqueIndexes,
-        userTriggers,
-        other,
-        keysOfOthers,
-        ids,
+        triggers,
+        keys,
+        parents,
+        names,
         shadow);
   }
 
