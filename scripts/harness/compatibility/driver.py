@@ -9,7 +9,6 @@ import subprocess
 import tempfile
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Iterator
 
 from ..node import wait
 from ..program import Program
@@ -27,19 +26,6 @@ def add_options(parser: argparse.ArgumentParser) -> None:
     """The options of every command that runs applications."""
     parser.add_argument("--packages", type=Path, default=Path(tempfile.gettempdir(), "marmot-migration-tools"),
                         help="where programs other than Python packages are kept between runs (%(default)s)")
-    parser.add_argument("--first-port", type=int, default=31000, metavar="PORT",
-                        help="nodes and applications listen on free loopback ports from here on (%(default)s)")
-
-
-def unused_ports(first: int) -> Iterator[int]:
-    """Ports on which nothing listens. Below the ephemeral range they stay free while an application restarts."""
-    for port in range(first, first + 1000):
-        try:
-            socket.create_server(("127.0.0.1", port)).close()
-        except OSError:
-            continue
-        yield port
-    raise RuntimeError(f"too few ports from {first} to {first + 999} are free; choose others with --first-port")
 
 
 @dataclass(frozen=True)

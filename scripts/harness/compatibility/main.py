@@ -58,6 +58,6 @@ def main() -> None:
         print(f"{'application':<12}{'version':<24}{'answers':>8}{'tables':>8}{'rows':>8}{'seconds':>9}  result",
               flush=True)
         failed = [driver.name for driver in drivers
-                  if not check(Scenario(driver, packages, Path(home, driver.name), chosen.first_port))]
+                  if not check(Scenario(driver, packages, Path(home, driver.name)))]
         if failed:
             sys.exit(f"{', '.join(failed)} failed; files and logs: {home}")

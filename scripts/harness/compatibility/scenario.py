@@ -3,18 +3,18 @@ import contextlib
 import pprint
 import subprocess
 from dataclasses import dataclass
-from itertools import islice
 from pathlib import Path
 from typing import Callable, Iterator
 
-from ..cluster import Cluster, introduce
+from ..cluster import Cluster, new_nodes
 from ..migrating import contents, single_writer
 from ..migrating.contents import Contents, Table
 from ..migrating.oracle import Oracle
 from ..node import Node
+from ..ports import free_ports
 from . import answers
 from .answers import Answers
-from .driver import Driver, Site, unused_ports
+from .driver import Driver, Site
 
 COPIES = 3
 SETTLE_LIMIT = 60  # seconds
@@ -82,7 +82,6 @@ class Scenario:
     driver: type[Driver]
     packages: Path
     home: Path
-    first_port: int
 
     def on_plain_file(self) -> Expected:
         """The three copies take turns on one file, so that what a reading copy writes is in the oracle too."""
@@ -90,7 +89,7 @@ class Scenario:
         folder.mkdir(parents=True)
         database = folder / "app.db"
         database.touch()
-        given = play(self._copies(folder, [database] * COPIES, unused_ports(self.first_port)), lambda: None)
+        given = play(self._copies(folder, [database] * COPIES), lambda: None)
         _record(folder, given)
         if empty := [question for question, answer in given.items() if answer in (None, "", [], {})]:
             raise RuntimeError(f"{self.driver.name} gives empty answers on a plain file, which prove nothing: {empty}")
@@ -98,10 +97,8 @@ class Scenario:
 
     def on_cluster(self, expected: Expected) -> Outcome:
         """Each copy has the file of one node of a new cluster with default options."""
-        folder, ports = self.home / "cluster", unused_ports(self.first_port)
-        nodes = [Node(number, str(folder / f"n{number}"), f"127.0.0.1:{next(ports)}", next(ports))
-                 for number in range(1, COPIES + 1)]
-        introduce(nodes)
+        folder = self.home / "cluster"
+        nodes = new_nodes(str(folder), COPIES)
         databases = [Path(node.db) for node in nodes]
         for database in databases:
             database.touch()
@@ -110,7 +107,7 @@ class Scenario:
             problems = [f"the file of {node.name} is not empty before the application's first start"
                         for node in nodes if Path(node.db).stat().st_size]
             try:
-                given = play(self._copies(folder, databases, ports), lambda: _settle(nodes))
+                given = play(self._copies(folder, databases), lambda: _settle(nodes))
             except (RuntimeError, OSError, LookupError, ValueError, subprocess.SubprocessError) as e:
                 return Outcome([*problems, f"{type(e).__name__}: {e}", *single_writer.node_problems(nodes)])
             _record(folder, given)
@@ -118,9 +115,9 @@ class Scenario:
             problems += single_writer.problems(nodes, ShapeOracle(expected.file))
         return Outcome(problems, answers.keys(given) != answers.keys(expected.answers))
 
-    def _copies(self, folder: Path, databases: list[Path], ports: Iterator[int]) -> list[Driver]:
+    def _copies(self, folder: Path, databases: list[Path]) -> list[Driver]:
         return [self.driver(Site(database, folder / f"copy{number}", folder / "shared", self.packages,
-                                 tuple(islice(ports, self.driver.port_count))))
+                                 tuple(free_ports(self.driver.port_count))))
                 for number, database in enumerate(databases, 1)]
 
 

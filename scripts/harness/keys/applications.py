@@ -3,7 +3,6 @@ import abc
 import contextlib
 import json
 import os
-from itertools import islice
 from pathlib import Path
 from typing import Any, ContextManager, Iterator
 
@@ -17,6 +16,7 @@ from ..failover.workload import Entrance
 from ..failover.workloads import Tokens
 from ..migrating.tools import Package
 from ..node import Node, wait
+from ..ports import free_ports
 from ..tools import installed, output
 from . import shop
 from .trial import Outcome, Trial
@@ -58,7 +58,7 @@ class Application(abc.ABC):
         with contextlib.ExitStack() as copies:
             for node in trial.nodes:
                 site = Site(Path(node.db), Path(node.home), trial.home / "shared", trial.packages,
-                            tuple(islice(trial.ports, JupyterHub.port_count)))
+                            tuple(free_ports(JupyterHub.port_count)))
                 copies.enter_context(self.running(site))
                 entrances[node] = Entrance(node, site.ports[0])
                 trial.settle()

@@ -66,6 +66,6 @@ def main() -> None:
     with command.folder(chosen.dir, "check") as home:
         print(f"{'scenario':<12}{'rows':>8}{'renumbered':>12}{'seconds':>9}  result", flush=True)
         failed = [name for name in names
-                  if not check(name, Trial(Path(home, name), chosen.packages.resolve(), chosen.first_port))]
+                  if not check(name, Trial(Path(home, name), chosen.packages.resolve()))]
         if failed:
             sys.exit(f"{', '.join(failed)} failed; files and logs: {home}")

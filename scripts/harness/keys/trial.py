@@ -6,8 +6,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Callable, TypeVar
 
-from ..cluster import Cluster, introduce
-from ..compatibility.driver import unused_ports
+from ..cluster import Cluster, new_nodes
 from ..failover.judge import Write
 from ..migrating import contents, single_writer
 from ..node import Node
@@ -32,11 +31,9 @@ class Outcome:
 class Trial(Cluster):
     """Its nodes have not started yet."""
 
-    def __init__(self, home: Path, packages: Path, first_port: int) -> None:
-        self.home, self.packages, self.ports = home, packages, unused_ports(first_port)
-        super().__init__([Node(number, str(home / f"n{number}"), f"127.0.0.1:{next(self.ports)}", next(self.ports))
-                          for number in range(1, NODES + 1)])
-        introduce(self.nodes)
+    def __init__(self, home: Path, packages: Path) -> None:
+        self.home, self.packages = home, packages
+        super().__init__(new_nodes(str(home), NODES))
 
     def create(self, schema: str) -> None:
         """Gives every node a file with these tables."""

@@ -225,7 +225,7 @@ class History(Cluster):
             self.counts["undos of an undo"] += 1
 
 
-def _first_file(name: str, home: Path, packages: Path, port: int) -> Path:
+def _first_file(name: str, home: Path, packages: Path) -> Path:
     """The database that an application has filled on a plain file, with the table of the ticker."""
     file = home / f"{name}.db"
     if name == "awkward":
@@ -235,7 +235,7 @@ def _first_file(name: str, home: Path, packages: Path, port: int) -> Path:
         kept = packages / f"{name}-filled.db"  # so that a seed finds the same rows again
         if not kept.exists():
             driver.install(packages)
-            Scenario(driver, packages, home / name, port).on_plain_file()
+            Scenario(driver, packages, home / name).on_plain_file()
             with contextlib.closing(contents.connect(str(home / name / "plain/app.db"))) as db:
                 db.execute("VACUUM INTO ?", (str(file),))
             shutil.move(file, kept)
@@ -259,8 +259,7 @@ Exit code 0: each restore gave the backup and the later writes on all nodes, or 
     add_options(made)
     options = made.parse_args()
     with command.folder(options.dir, "restore") as top:
-        files = [_first_file(name, Path(top), options.packages.resolve(), options.first_port)
-                 for name in options.schemas]
+        files = [_first_file(name, Path(top), options.packages.resolve()) for name in options.schemas]
         end, total = time.monotonic() + 60 * options.minutes, Counter[str]()
         for seed in itertools.takewhile(lambda seed: seed < options.seed + options.count or time.monotonic() < end,
                                         itertools.count(options.seed)):
