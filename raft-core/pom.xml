@@ -151,9 +151,6 @@
         <configuration>
           <!-- These tests wait for elections and time limits more than they work. -->
           <forkCount>4</forkCount>
-          <systemPropertyVariables>
-            <first.port>2${surefire.forkNumber}000</first.port>
-          </systemPropertyVariables>
         </configuration>
       </plugin>
     </plugins>

@@ -3,11 +3,11 @@ package dev.marmot.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.marmot.node.config.FreePorts;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.NodeConfigLoader;
 import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.ShardsRequest;
+import dev.marmot.raft.FreePorts;
 import dev.marmot.sqlite.db.DatabaseFileException;
 import dev.marmot.sqlite.snapshot.Adoption;
 import java.io.IOException;

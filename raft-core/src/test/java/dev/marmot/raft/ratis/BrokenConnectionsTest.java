@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import dev.marmot.raft.FreePorts;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.LogPosition;
 import dev.marmot.raft.PeerCallException;
@@ -34,7 +35,7 @@ final class BrokenConnectionsTest {
     List<Relay> relays = new ArrayList<>();
     try (TestCluster cluster = new TestCluster(directory, 2)) {
       for (int id = 1; id <= 3; id++) {
-        int inner = TestCluster.freePorts(1, "127.0.0.1").get(0);
+        int inner = FreePorts.next();
         cluster.listen(id, inner);
         relays.add(new Relay(cluster.member(id).port(), inner));
       }
@@ -84,7 +85,7 @@ final class BrokenConnectionsTest {
   void followerThatAloneLosesItsConnections_deposesNobody(@TempDir Path directory)
       throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 2)) {
-      int inner = TestCluster.freePorts(1, "127.0.0.1").get(0);
+      int inner = FreePorts.next();
       cluster.listen(3, inner);
       try (Relay relay = new Relay(cluster.member(3).port(), inner)) {
         cluster.start(1, 2, 3);

@@ -3,6 +3,7 @@ package dev.marmot.raft.ratis;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.marmot.raft.FreePorts;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
@@ -50,7 +51,7 @@ final class FailedSendersTest {
   }
 
   private static RaftPeer beginToAddAnAbsentNode(RaftServer.Division leading) throws IOException {
-    int port = TestCluster.freePorts(1, "127.0.0.1").get(0);
+    int port = FreePorts.next();
     RaftPeer newcomer = RaftNames.founder(new Member(new NodeId(4), "127.0.0.1", port));
     List<RaftPeer> peers = new ArrayList<>(leading.getRaftConf().getAllPeers());
     peers.add(newcomer);

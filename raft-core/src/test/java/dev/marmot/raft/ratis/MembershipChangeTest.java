@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import dev.marmot.raft.Floor;
+import dev.marmot.raft.FreePorts;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.LogStatus;
 import dev.marmot.raft.Member;
@@ -121,7 +122,7 @@ final class MembershipChangeTest {
       assertThat(cluster.addresses(2, log))
           .containsExactlyInAnyOrder(cluster.member(1).address(), cluster.member(2).address());
     }
-    RaftOptions elsewhere = cluster.alone(1, TestCluster.freePorts(1, "127.0.0.1").get(0));
+    RaftOptions elsewhere = cluster.alone(1, FreePorts.next());
     cluster.stop(1);
     assertThatThrownBy(() -> cluster.start(elsewhere))
         .hasMessageContaining("the other nodes know it at " + cluster.member(1).address());

@@ -7,6 +7,7 @@ import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.protobuf.ByteString;
 import dev.marmot.raft.Audience;
 import dev.marmot.raft.Floor;
+import dev.marmot.raft.FreePorts;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.LogPosition;
 import dev.marmot.raft.LogStatus;
@@ -21,9 +22,6 @@ import dev.marmot.raft.Trust;
 import dev.marmot.raft.ratis.disk.RaftNames;
 import dev.marmot.shaded.ratis.protocol.RaftPeer;
 import java.io.IOException;
-import java.net.BindException;
-import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -38,7 +36,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -48,12 +45,6 @@ final class TestCluster implements AutoCloseable {
   static final Duration PATIENCE = Duration.ofSeconds(60);
 
   private volatile String name = "test";
-
-  /** Tests that run at the same time in other processes begin elsewhere. */
-  private static final AtomicInteger NEXT_PORT =
-      new AtomicInteger(Integer.getInteger("first.port", 20_000));
-
-  private static final int LAST_PORT = 32_767;
 
   private final Path directory;
   private final int shards;
@@ -129,28 +120,9 @@ final class TestCluster implements AutoCloseable {
     this.directory = directory;
     this.shards = shards;
     this.host = host;
-    for (int port : freePorts(founders, host)) {
+    for (int port : FreePorts.next(founders)) {
       members.add(new Member(new NodeId(members.size() + 1), host, port));
     }
-  }
-
-  /**
-   * Each is given out once. They lie below those that systems choose for connections, so that
-   * nobody takes the port of a node that is down.
-   */
-  static List<Integer> freePorts(int count, String host) throws IOException {
-    List<Integer> ports = new ArrayList<>();
-    while (ports.size() < count) {
-      try (ServerSocket socket = new ServerSocket()) {
-        socket.bind(new InetSocketAddress(host, NEXT_PORT.getAndIncrement()));
-        ports.add(socket.getLocalPort());
-      } catch (BindException e) {
-        if (NEXT_PORT.get() > LAST_PORT) { // else somebody listens there
-          throw e;
-        }
-      }
-    }
-    return ports;
   }
 
   /** Nodes that start from now on belong to another cluster. */
@@ -170,7 +142,7 @@ final class TestCluster implements AutoCloseable {
 
   /** A node has another address at its next start. */
   void move(int id) throws IOException {
-    members.set(id - 1, new Member(new NodeId(id), host, freePorts(1, host).get(0)));
+    members.set(id - 1, new Member(new NodeId(id), host, FreePorts.next()));
   }
 
   RaftOptions options(int id) {
@@ -204,7 +176,7 @@ final class TestCluster implements AutoCloseable {
   /** Starts a node that waits to be added, knowing only whom is given and where it is reached. */
   void startJoining(int id, int seed) throws IOException {
     if (members.size() < id) {
-      members.add(new Member(new NodeId(id), host, freePorts(1, host).get(0)));
+      members.add(new Member(new NodeId(id), host, FreePorts.next()));
     }
     RaftOptions all = options(id);
     RaftOptions some =

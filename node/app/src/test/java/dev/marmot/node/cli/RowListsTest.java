@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.marmot.node.config.Address;
 import dev.marmot.node.config.AuthKey;
-import dev.marmot.node.config.FreePorts;
 import dev.marmot.node.config.NodeConfig.PaneConfig;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
@@ -13,6 +12,7 @@ import dev.marmot.node.control.PaneServer;
 import dev.marmot.proto.v1.HeldEntry;
 import dev.marmot.proto.v1.NotSentRow;
 import dev.marmot.proto.v1.RetryReply;
+import dev.marmot.raft.FreePorts;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;

@@ -3,7 +3,7 @@ package dev.marmot.node.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.marmot.node.config.FreePorts;
+import dev.marmot.raft.FreePorts;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;

@@ -2,7 +2,7 @@ package dev.marmot.node.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.marmot.node.config.FreePorts;
+import dev.marmot.raft.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

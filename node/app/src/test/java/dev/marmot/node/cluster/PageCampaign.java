@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import dev.marmot.node.config.Address;
 import dev.marmot.node.config.AuthKey;
-import dev.marmot.node.config.FreePorts;
 import dev.marmot.node.config.NodeConfig.PaneConfig;
 import dev.marmot.node.control.FakeControlPlane;
 import dev.marmot.node.control.PaneServer;
@@ -17,6 +16,7 @@ import dev.marmot.proto.v1.MemberStatus;
 import dev.marmot.proto.v1.NodeSeries;
 import dev.marmot.proto.v1.NodeSummary;
 import dev.marmot.proto.v1.TableStatus;
+import dev.marmot.raft.FreePorts;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -2,9 +2,9 @@ package dev.marmot.node.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.marmot.node.config.FreePorts;
 import dev.marmot.node.reference.SourceTree;
 import dev.marmot.node.release.ReleaseProbe;
+import dev.marmot.raft.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

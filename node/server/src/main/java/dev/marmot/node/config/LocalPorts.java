@@ -1,5 +1,6 @@
 package dev.marmot.node.config;
 
+import dev.marmot.raft.FreePorts;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;

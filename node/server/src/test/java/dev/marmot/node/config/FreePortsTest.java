@@ -3,6 +3,7 @@ package dev.marmot.node.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.marmot.raft.FreePorts;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;

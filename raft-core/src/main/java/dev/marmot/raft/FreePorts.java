@@ -1,4 +1,4 @@
-package dev.marmot.node.config;
+package dev.marmot.raft;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
