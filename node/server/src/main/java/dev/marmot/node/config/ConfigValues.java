@@ -122,4 +122,13 @@ final class ConfigValues {
   List<ConfigFault> faults() {
     return faults;
   }
+
+  /** Reports each of these options that is given, unless it is turned off. */
+  void refuseAll(List<String> options, String problem) {
+    for (String option : options) {
+      given(option)
+          .filter(text -> !Booleans.isFalse(text))
+          .ifPresent(text -> fault(option, problem, text));
+    }
+  }
 }

@@ -1,7 +1,6 @@
 package dev.marmot.node.config;
 
 import dev.marmot.directory.Exclusions;
-import dev.marmot.node.units.Booleans;
 import dev.marmot.node.units.Lists;
 import java.util.List;
 import java.util.Optional;
@@ -44,17 +43,7 @@ public record DirectoryConfig(Exclusions excluded) {
     if (!isGiven(values)) {
       return Optional.empty();
     }
-    for (String option : FOR_ROWS) {
-      values
-          .given(option)
-          .filter(given -> !Booleans.isFalse(given))
-          .ifPresent(
-              given ->
-                  values.fault(
-                      option,
-                      "must not be given with data-dir: it is for a single database",
-                      given));
-    }
+    values.refuseAll(FOR_ROWS, "must not be given with data-dir: it is for a single database");
     refuse(values, "writers", "all");
     refuse(values, "standby-writes", "replicate");
     refuse(values, "proxy-forward", "writes");

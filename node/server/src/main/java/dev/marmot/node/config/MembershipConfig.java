@@ -64,15 +64,7 @@ public record MembershipConfig(
   }
 
   private static void checkWitness(ConfigValues values) {
-    for (String option : FOR_SERVERS) {
-      values
-          .given(option)
-          .filter(given -> !Booleans.isFalse(given))
-          .ifPresent(
-              given ->
-                  values.fault(
-                      option, "must not be given with witness, which has no database", given));
-    }
+    values.refuseAll(FOR_SERVERS, "must not be given with witness, which has no database");
     if (values.given("raft-path").isEmpty()) {
       values.fault("raft-path", "is required for a witness: the directory for its raft logs", "");
     }
