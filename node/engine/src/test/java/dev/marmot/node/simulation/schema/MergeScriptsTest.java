@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.marmot.node.replication.Donation;
+import dev.marmot.node.replication.order.ProtocolRules;
+import dev.marmot.node.replication.order.ProtocolRules.Rule;
 import dev.marmot.raft.file.FileTrees;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.LoggedConflict;
@@ -11,6 +13,7 @@ import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.TableShape;
+import dev.marmot.sqlite.schema.TablePatterns;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -28,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -44,7 +48,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.sqlite.BusyHandler;
 
 /**
- * Plays {@code merge-rules.txt}, which explains its words. {@code -Dscript=REGEX} chooses titles.
+ * Plays {@code merge-rules.txt}, which explains its words, and {@code row-rules.txt}. {@code
+ * -Dscript=REGEX} chooses titles.
  */
 @Tag("slow")
 final class MergeScriptsTest {
@@ -74,7 +79,13 @@ final class MergeScriptsTest {
 
   private static Map<String, List<String>> read() {
     Map<String, List<String>> scripts = new LinkedHashMap<>();
-    try (InputStream in = MergeScriptsTest.class.getResourceAsStream("/merge-rules.txt")) {
+    read("/merge-rules.txt", scripts);
+    read("/row-rules.txt", scripts);
+    return scripts;
+  }
+
+  private static void read(String resource, Map<String, List<String>> scripts) {
+    try (InputStream in = MergeScriptsTest.class.getResourceAsStream(resource)) {
       List<String> lines = new ArrayList<>();
       for (String line : new String(in.readAllBytes(), StandardCharsets.UTF_8).lines().toList()) {
         if (line.startsWith("== ")) {
@@ -88,7 +99,6 @@ final class MergeScriptsTest {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    return scripts;
   }
 
   static Set<String> scripts() {
@@ -101,23 +111,48 @@ final class MergeScriptsTest {
   @ParameterizedTest
   @MethodSource("scripts")
   void script_withAllRules_holds(String name) throws Exception {
-    play(Objects.requireNonNull(SCRIPTS.get(name)), Set.of());
+    play(Objects.requireNonNull(SCRIPTS.get(name)), Set.of(), Set.of());
   }
 
   @ParameterizedTest
   @EnumSource
   void rule_leftOut_breaksItsScript(MergeRule rule) {
-    List<String> script =
-        SCRIPTS.entrySet().stream()
-            .filter(it -> List.of(it.getKey().split("[ ,:]+", -1)).contains(rule.name()))
-            .findFirst()
-            .orElseThrow()
-            .getValue();
+    List<String> script = scriptOf(rule).orElseThrow();
 
-    assertThatThrownBy(() -> play(script, Set.of(rule))).isInstanceOf(AssertionError.class);
+    assertThatThrownBy(() -> play(script, Set.of(rule), Set.of()))
+        .isInstanceOf(AssertionError.class);
   }
 
-  private void play(List<String> script, Set<MergeRule> leftOut) throws Exception {
+  static Stream<Rule> rulesOfRows() {
+    return Stream.of(Rule.values()).filter(it -> scriptOf(it).isPresent());
+  }
+
+  @ParameterizedTest
+  @MethodSource("rulesOfRows")
+  void ruleOfRows_leftOut_breaksItsScript(Rule rule) {
+    List<String> script = scriptOf(rule).orElseThrow();
+
+    assertThatThrownBy(() -> play(script, Set.of(), Set.of(rule)))
+        .isInstanceOf(AssertionError.class);
+  }
+
+  private static Optional<List<String>> scriptOf(Enum<?> rule) {
+    return SCRIPTS.entrySet().stream()
+        .filter(it -> List.of(it.getKey().split("[ ,:]+", -1)).contains(rule.name()))
+        .findFirst()
+        .map(Map.Entry::getValue);
+  }
+
+  private static MigratingNode withKeys(MigratingNode node, List<String> script) {
+    if (script.contains("small blocks")) {
+      return node.withKeyBlocks(
+          TablePatterns.NONE, ProtocolRules.ALL.windowKeys(), OptionalInt.of(4));
+    }
+    return script.contains("blocks") ? node.withKeyBlocks() : node;
+  }
+
+  private void play(List<String> script, Set<MergeRule> leftOut, Set<Rule> ofRows)
+      throws Exception {
 
     try (MergingCluster cluster =
         new MergingCluster(
@@ -125,7 +160,8 @@ final class MergeScriptsTest {
             SCHEMA,
             new Random(1),
             node ->
-                (script.contains("blocks") ? node.withKeyBlocks() : node)
+                withKeys(node, script)
+                    .without(ofRows)
                     .withWholeTransactions()
                     .withMerging("counter user.n", leftOut)
                     .sendingAs(new FormerSender(() -> lagging.contains(node.id))))) {
@@ -155,7 +191,7 @@ final class MergeScriptsTest {
   private void play(MergingCluster cluster, String line) throws Exception {
     String[] words = line.split(" ", 3);
     switch (words[0]) {
-      case "rest", "feed", "restored", "blocks" -> cluster.rest();
+      case "rest", "feed", "restored", "blocks", "small" -> cluster.rest();
 
       case "mirror" -> losesMirror = true;
       case "stall" -> cluster.logs.stall();
@@ -170,7 +206,7 @@ final class MergeScriptsTest {
       }
       case "conflicts" -> {
         cluster.rest();
-        assertThat(conflicts(cluster))
+        assertThat(conflicts(cluster.nodes))
             .as(line)
             .isEqualTo(line.substring("conflicts =>".length()).strip());
       }
@@ -189,6 +225,20 @@ final class MergeScriptsTest {
       case "sends" -> cluster.order(node.id);
       case "proposes" -> cluster.send(node.id);
       case "applies" -> node.catchUp();
+      case "steps" -> {
+        node.deliver(Integer.MAX_VALUE);
+        node.step();
+      }
+      case "logs" ->
+          assertThat(conflicts(List.of(node))).isEqualTo(words[2].substring("=>".length()).strip());
+      case "learns" ->
+          node.applier()
+              .learn(
+                  named(cluster, words[2]).conflicts().stream()
+                      .map(LoggedConflict::conflict)
+                      .toList());
+      case "syncs" -> node.application.synced();
+      case "loses" -> cluster.losePower(node.id);
       case "insists" -> node.applyOverdue(() -> cluster.order(node.id));
       case "fails" -> node.failToApply();
       case "races" -> race(node, cluster.file(node.id), words[2]);
@@ -218,19 +268,25 @@ final class MergeScriptsTest {
       case "reunites" -> restoreUnit(node, words[2]);
       case "repairs" -> repair(node, words[2].split(" ", -1));
       case "donates" -> donation = node.donate();
-      case "installs" -> {
-        try (Donation begun = Objects.requireNonNull(donation)) {
-          donation = null;
-          if (words.length > 2 && !begun.step()) {
-            cluster.order(Integer.parseInt(words[2].substring("from ".length())));
-            cluster.nodes.stream().filter(it -> it != node).forEach(MigratingNode::catchUp);
-          }
-          assertThat(begun.step()).as("the snapshot is complete").isTrue();
-          node.install(begun.seal());
-        }
-      }
+      case "installs" -> install(cluster, node, words);
       default -> throw new IllegalArgumentException(words[1]);
     }
+  }
+
+  private void install(MergingCluster cluster, MigratingNode node, String[] words) {
+    try (Donation begun = Objects.requireNonNull(donation)) {
+      donation = null;
+      if (words.length > 2 && !begun.step()) {
+        cluster.order(named(cluster, words[2]).id);
+        cluster.nodes.stream().filter(it -> it != node).forEach(MigratingNode::catchUp);
+      }
+      assertThat(begun.step()).as("the snapshot is complete").isTrue();
+      node.install(begun.seal());
+    }
+  }
+
+  private static MigratingNode named(MergingCluster cluster, String from) {
+    return cluster.node(Integer.parseInt(from.substring("from ".length())));
   }
 
   /**
@@ -326,9 +382,9 @@ final class MergeScriptsTest {
         : String.valueOf(((SqliteValue.Int) key).value());
   }
 
-  /** Of all nodes together, as they exchange them. */
-  private static String conflicts(MergingCluster cluster) {
-    return cluster.nodes.stream()
+  /** Of these nodes together, as they exchange them. */
+  private static String conflicts(List<MigratingNode> nodes) {
+    return nodes.stream()
         .flatMap(node -> node.conflicts().stream())
         .map(LoggedConflict::conflict)
         .map(

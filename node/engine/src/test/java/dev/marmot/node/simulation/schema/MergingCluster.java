@@ -106,6 +106,13 @@ final class MergingCluster implements AutoCloseable {
     }
   }
 
+  /** The node stops, and its file returns to what it was when it was last synced. */
+  void losePower(int id) throws SQLException {
+    file(id).close();
+    node(id).losePower();
+    files.set(id - 1, open(place.resolve("n" + id + ".db")));
+  }
+
   /** Commits a term in which only this node writes. Nobody applies it yet. */
   void makePrimary(int id) {
     node(id).propose(EntryBuilder.term(node(id).applier().state().writers(), id, false));
