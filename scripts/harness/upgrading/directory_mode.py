@@ -7,10 +7,11 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Iterator
 
 from ..command import expect
+from ..failover.directory import listing
 from ..node import LAUNCHER, wait
 from .directory import DirectoryCluster, DirectoryNode
 from .primary import make_primary, serves
-from .steps import expect_advice, upgrade_all
+from .steps import expect_advice, expect_no_way_back, upgrade_all
 from .stopped import barrier
 
 LONG_FILE, LONG_FOLDER = "f" * 250, "d" * 250
@@ -68,6 +69,9 @@ def _under_load(home: str, old: str) -> Iterator[DirectoryCluster]:
                 load.result()
         cluster.check()
         _correct_owner(cluster, cluster.nodes[2], "first")
+        standby = cluster.nodes[0]
+        standby.stop()
+        expect_no_way_back(standby, old, "a newer version has written it", lambda: listing(standby.data))
 
 
 def check(home: str, old: str) -> None:
