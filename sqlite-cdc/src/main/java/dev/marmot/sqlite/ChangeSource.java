@@ -7,6 +7,9 @@ import java.util.function.BooleanSupplier;
  * What an application commits to its file, for whoever sends it. Belongs to the origin's thread.
  */
 public interface ChangeSource {
+  /** The committed bookkeeping, as of the last commit of this process. Thread-safe. */
+  ReplicaState state();
+
   /**
    * Newest committed change log row; 0 when there never was one. Notices tables that have appeared
    * since, and logs their rows.

@@ -5,6 +5,7 @@ import dev.marmot.node.replication.apply.CacheRelease;
 import dev.marmot.node.replication.apply.HeldRetry;
 import dev.marmot.node.replication.apply.OwnWrites;
 import dev.marmot.node.replication.apply.Rhythm;
+import dev.marmot.node.replication.apply.SqliteStateMachine;
 import dev.marmot.node.replication.order.DecidedAhead;
 import dev.marmot.node.replication.order.OlderCopyCheck;
 import dev.marmot.node.replication.order.ProtocolRules;
@@ -50,6 +51,7 @@ final class Replication implements AutoCloseable {
   private final Rhythm rhythm;
   private final CacheRelease cache;
   private final ApplierEvents events;
+  private final SqliteStateMachine machine;
   private final Applier applier;
   private final OwnWrites ownWrites;
   private final DecidedAhead decidedAhead;
@@ -95,11 +97,12 @@ final class Replication implements AutoCloseable {
         new Rhythm(outlook::otherCommits, outlook::openTransactions, parts.applying().patience());
     this.cache = new CacheRelease(outlook::releaseMemory);
     this.events = new ApplierEvents(rhythm, watchers, this::decided, this::ownWrites);
+    this.machine = new SqliteStateMachine(parts.self(), parts.store(), ProtocolRules.ALL);
     this.applier =
         new Applier(
             parts.self(),
             new WatchedLogs(logs, check),
-            parts.store(),
+            machine,
             parts.chunks(),
             parts.applying().maxRows(),
             ProtocolRules.ALL,
@@ -114,7 +117,7 @@ final class Replication implements AutoCloseable {
         new Origin(
             parts.self(),
             Timed.logs(logs, watchers.timings()),
-            Timed.source(parts.store(), watchers.timings()),
+            Timed.source(machine.source(), watchers.timings()),
             decidedAhead,
             parts.chunks(),
             parts.counter(),
@@ -205,7 +208,7 @@ final class Replication implements AutoCloseable {
       decided();
       return 0;
     }
-    lessons.next(applier::learn);
+    lessons.next(conflicts -> machine.learn(conflicts, events));
     tasks.next(Runnable::run);
     long rowsBefore = applier.rows();
     boolean rests = watchers.hold().rests();
@@ -325,7 +328,7 @@ final class Replication implements AutoCloseable {
 
   private boolean take(Snapshot snapshot) {
     guard.look(snapshot);
-    boolean used = guard.told(() -> applier.install(parts.store(), snapshot, parts.doubt().any()));
+    boolean used = guard.told(() -> applier.install(snapshot, parts.doubt().any()));
     if (used) {
       parts.doubt().end();
     }
@@ -336,10 +339,9 @@ final class Replication implements AutoCloseable {
   Donation donate(Donation.Purpose purpose) {
     return Donation.open(
         new Donation.Donor(
-            parts.self(),
             applier.state().position(),
             logs,
-            parts.store(),
+            machine,
             parts.chunks(),
             parts.applying().maxRows(),
             ProtocolRules.ALL),
@@ -351,7 +353,7 @@ final class Replication implements AutoCloseable {
   }
 
   CompletionStage<HeldRetry.Retried> retryHeld() {
-    CompletionStage<HeldRetry.Retried> done = applier.requestRetry();
+    CompletionStage<HeldRetry.Retried> done = machine.requestRetry();
     applierLoop.wake();
     return done;
   }

@@ -8,6 +8,7 @@ import dev.marmot.raft.OrderedLogs;
 import dev.marmot.sqlite.CaptureLimits;
 import dev.marmot.sqlite.CapturedChanges;
 import dev.marmot.sqlite.ChangeSource;
+import dev.marmot.sqlite.ReplicaState;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
@@ -35,6 +36,11 @@ final class Timed {
 
   static ChangeSource source(ChangeSource source, Timings timings) {
     return new ChangeSource() {
+      @Override
+      public ReplicaState state() {
+        return source.state();
+      }
+
       @Override
       public void captureSchemaChange() {
         source.captureSchemaChange();

@@ -10,6 +10,7 @@ import dev.marmot.node.mirror.MirrorUses;
 import dev.marmot.node.replication.apply.Applier;
 import dev.marmot.node.replication.apply.ApplierOptions;
 import dev.marmot.node.replication.apply.HeldRetry;
+import dev.marmot.node.replication.apply.SqliteStateMachine;
 import dev.marmot.node.replication.order.ChangeSetId;
 import dev.marmot.node.replication.order.EntryBuilder;
 import dev.marmot.node.replication.order.Outlines;
@@ -66,6 +67,7 @@ public final class Side implements AutoCloseable {
   private final MirrorFiles files;
   private ProtocolRules rules = rules(ProtocolRules.ALL.windowKeys());
   private MirrorKeeper mirror;
+  private SqliteStateMachine machine;
   private Applier applier;
 
   private Side(
@@ -78,6 +80,7 @@ public final class Side implements AutoCloseable {
     logs = new LocalLogs(replicator);
     files = MirrorFiles.of(Path.of(file + ".mirror"), "", file, store);
     mirror = openMirror();
+    machine = new SqliteStateMachine(node, store, rules);
     applier = newApplier();
     mirror.prepare();
     store.beginSending();
@@ -114,7 +117,7 @@ public final class Side implements AutoCloseable {
   private Applier newApplier() {
     Applier made =
         new Applier(
-            node, logs, store, replicator.chunks(), MAX_ROWS, rules, new Applier.Observer() {});
+            node, logs, machine, replicator.chunks(), MAX_ROWS, rules, new Applier.Observer() {});
     made.follow(mirror);
     return made;
   }
@@ -225,7 +228,7 @@ public final class Side implements AutoCloseable {
   public void install(Side donor) {
     try (StagedReplica staged = donor.store.stage()) {
       Path file = ((SqliteSnapshot) staged.seal()).path();
-      assertThat(applier.install(store, SqliteSnapshot.open(file), false)).isTrue();
+      assertThat(applier.install(SqliteSnapshot.open(file), false)).isTrue();
     }
     while (logs.committed(LogId.ORDER) < donor.store.state().position()) {
       var unused = logs.propose(LogId.ORDER, ByteString.EMPTY); // the snapshot has replaced it
@@ -238,12 +241,13 @@ public final class Side implements AutoCloseable {
     mirror.close();
     rules = rules(keys);
     mirror = openMirror();
+    machine = new SqliteStateMachine(node, store, rules);
     applier = newApplier();
   }
 
   /** Asks for the held rows to be tried in the next {@link #step}. */
   public CompletableFuture<HeldRetry.Retried> requestRetry() {
-    return applier.requestRetry();
+    return machine.requestRetry();
   }
 
   /** Applies entries and tries held rows until nothing is left; false if there was nothing. */

@@ -12,15 +12,12 @@ import dev.marmot.proto.v1.ShardEntry;
 import dev.marmot.raft.LogId;
 import dev.marmot.sqlite.CapturedChanges;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
-import dev.marmot.sqlite.RowKey;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 
 /**
  * What each change set was captured from: links the ids seen in proposals with what the store gave
@@ -33,15 +30,13 @@ final class Captures {
    *
    * @param seen what was applied at the origin in the same read transaction
    * @param deletes for each captured tombstone, the write that made it
-   * @param keptAway keys from which a foreign image was kept away
    * @param covered the surviving writes up to its newest change log row
    */
   record Capture(
       int node,
       CapturedChanges changes,
       Map<Integer, LastApplied> seen,
-      Map<RowKey, Long> deletes,
-      Set<RowKey> keptAway,
+      Map<Integer, Long> deletes,
       List<LocalWrite> covered) {}
 
   private final Coverage coverage;
@@ -60,18 +55,15 @@ final class Captures {
     coverage.count(
         Event.WITHDRAWN_ROWS,
         changes.rows().stream()
-            .filter(row -> row.tombstone() && file.rows.containsKey(SampleTable.key(row)))
+            .filter(row -> row.tombstone() && file.rows.containsKey(OpaqueRows.key(row)))
             .count());
     if (Trace.ON) {
       Trace.print("  n%d captures %s up to %d", node, Trace.rows(changes.rows()), changes.maxSeq());
     }
     List<LocalWrite> covered = WriteLedger.coveredBy(file, changes.maxSeq());
-    Map<RowKey, Long> deletes = new HashMap<>(file.deletes);
+    Map<Integer, Long> deletes = new HashMap<>(file.deletes);
     deletes.keySet().removeAll(file.rows.keySet()); // a withdrawal is nobody's delete
-    Set<RowKey> keptAway = new HashSet<>(file.skipped);
-    keptAway.addAll(file.parked.keySet());
-    queue(node)
-        .addLast(new Capture(node, changes, Map.copyOf(file.last), deletes, keptAway, covered));
+    queue(node).addLast(new Capture(node, changes, Map.copyOf(file.last), deletes, covered));
   }
 
   /** The process of a node is gone: what it captured and did not propose never travels. */

@@ -27,13 +27,12 @@ final class Installs {
   }
 
   /** Begins a snapshot, as if nobody else could give one: that may be asked for at any time. */
-  static Donation begin(int donor, SimulatedNode.Life life, int maxRows, ProtocolRules rules) {
+  static Donation begin(SimulatedNode.Life life, int maxRows, ProtocolRules rules) {
     return Donation.open(
         new Donor(
-            donor,
             life.applier().state().position(),
             life.logs(),
-            life.store(),
+            life.machine(),
             life.chunks(),
             maxRows,
             rules),
@@ -83,21 +82,14 @@ final class Installs {
   }
 
   private void install(SimulatedNode receiver, Snapshot snapshot) {
-    MemoryFile before = receiver.disk.current();
     checkNotSetBack(receiver, snapshot);
     receiver.busy.add(Part.APPLIER);
-    boolean used = receiver.life().applier().install(receiver.life().store(), snapshot, false);
+    boolean used = receiver.life().applier().install(snapshot, false);
     receiver.busy.remove(Part.APPLIER);
     MemoryFile after = receiver.disk.current();
     Trace.print("  n%d installs %d", receiver.id, after.position);
     world.coverage().count(Event.INSTALLS, used ? 1 : 0);
-    if (used) {
-      world.conflicts().installed(receiver.id, after.position);
-    }
     world.coverage().count(Event.INSTALLS_OVER_PENDING, after.pending().isEmpty() ? 0 : 1);
-    world.coverage().count(Event.INSTALLS_THAT_PARK, after.parked.isEmpty() ? 0 : 1);
-    boolean skips = !before.skipped.containsAll(after.skipped);
-    world.coverage().count(Event.INSTALLS_THAT_SKIP, skips ? 1 : 0);
   }
 
   /** As the replicator does before it installs. */

@@ -1,7 +1,6 @@
 package dev.marmot.node.simulation;
 
 import dev.marmot.node.replication.order.ChangeSetId;
-import dev.marmot.sqlite.RowKey;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -17,7 +16,7 @@ final class LocalWrite {
   /** The file that its change log row counts in. */
   long file;
 
-  final RowKey key;
+  final int key;
   final boolean delete;
 
   /** Newest change log row of its statement: a capture up to there covers it. */
@@ -26,19 +25,16 @@ final class LocalWrite {
   /** Its commit did not survive a power loss, or its file was lost. */
   boolean lost;
 
-  /** Its transaction was rolled back: it never was. */
-  boolean rolledBack;
-
   /** An accepted change set was captured after it, from the same file. */
   boolean covered;
 
   /** Accepted change sets that carry it. */
   final Set<ChangeSetId> delivered = new LinkedHashSet<>();
 
-  /** Writes whose application saw this one under the key, or in their way, and replaced it. */
+  /** Writes whose application saw this one under the key, and replaced it. */
   final List<LocalWrite> replacedBy = new ArrayList<>();
 
-  LocalWrite(long token, int node, long file, RowKey key, boolean delete) {
+  LocalWrite(long token, int node, long file, int key, boolean delete) {
     this.token = token;
     this.node = node;
     this.file = file;
@@ -46,18 +42,8 @@ final class LocalWrite {
     this.delete = delete;
   }
 
-  /**
-   * Whether a row is the written one; it may have another key now unless the application gave it.
-   */
-  boolean isOf(RowKey row) {
-    return SampleTable.named(key.table()).givesKeys()
-        ? key.equals(row)
-        : key.table().equals(row.table());
-  }
-
   @Override
   public String toString() {
-    return "%s %d of %s by n%d"
-        .formatted(delete ? "delete" : "write", token, SampleTable.show(key), node);
+    return "%s %d of key %d by n%d".formatted(delete ? "delete" : "write", token, key, node);
   }
 }

@@ -4,12 +4,11 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.random.RandomGenerator;
 
 /**
- * Where one SQLite file lives: survives a crash of the process; a power loss takes back some of the
+ * Where one file lives: survives a crash of the process; a power loss takes back some of the
  * commits since the last sync. Confined to the simulation's thread.
  */
 final class MemoryDisk {
@@ -18,15 +17,6 @@ final class MemoryDisk {
 
   private static final int IMAGE_EVERY = 3;
   private static final int MOST_IMAGES = 6;
-
-  /** A real file that goes through the same. */
-  interface Mirror {
-    /** What is there now is durable. */
-    void synced();
-
-    /** What is not durable is gone, all of it. */
-    void lostPower();
-  }
 
   /** A committed state and the application's writes in its last transaction. */
   private record Version(MemoryFile file, List<LocalWrite> writes) {}
@@ -38,20 +28,9 @@ final class MemoryDisk {
   private final Deque<MemoryFile> images = new ArrayDeque<>();
 
   private int syncs;
-  private Optional<Mirror> mirror = Optional.empty();
 
   MemoryDisk(long file) {
-    this(new MemoryFile(file));
-  }
-
-  /** A disk with a file that was there before. */
-  MemoryDisk(MemoryFile file) {
-    versions.add(new Version(file, List.of()));
-  }
-
-  void mirrorIn(Mirror real) {
-    mirror = Optional.of(real);
-    real.synced();
+    versions.add(new Version(new MemoryFile(file), List.of()));
   }
 
   /** What a power loss leaves at least. */
@@ -67,9 +46,7 @@ final class MemoryDisk {
   void commit(MemoryFile next, List<LocalWrite> writes) {
     next.written(writes);
     versions.addLast(new Version(next, List.copyOf(writes)));
-    if (versions.size() > MOST_UNSYNCED && mirror.isPresent()) {
-      sync(); // a real file is kept as it is now, or not at all
-    } else if (versions.size() > MOST_UNSYNCED) {
+    if (versions.size() > MOST_UNSYNCED) {
       versions.removeFirst();
     }
   }
@@ -78,7 +55,6 @@ final class MemoryDisk {
     Version newest = versions.getLast();
     versions.clear();
     versions.add(new Version(newest.file(), List.of()));
-    mirror.ifPresent(Mirror::synced);
     if (syncs++ % IMAGE_EVERY == 0) {
       images.addLast(newest.file());
       if (images.size() > MOST_IMAGES) {
@@ -107,12 +83,7 @@ final class MemoryDisk {
   /** Power loss: returns the application's writes that are gone. */
   List<LocalWrite> losePower(RandomGenerator random, Set<Sabotage> sabotage) {
     MemoryFile newest = current();
-    int most = versions.size() - 1;
-    int lost = random.nextInt(most + 1);
-    if (mirror.isPresent() && lost > 0) {
-      lost = most;
-      mirror.get().lostPower();
-    }
+    int lost = random.nextInt(versions.size());
     List<LocalWrite> gone = new ArrayList<>();
     for (int i = 0; i < lost; i++) {
       gone.addAll(versions.removeLast().writes());
@@ -129,7 +100,6 @@ final class MemoryDisk {
     versions.clear();
     images.clear();
     versions.add(new Version(new MemoryFile(file), List.of()));
-    mirror.ifPresent(Mirror::synced);
   }
 
   /** An older image of the file is put back. */
@@ -143,7 +113,6 @@ final class MemoryDisk {
     MemoryFile torn = current().copy();
     torn.position = newest.position;
     torn.term = newest.term;
-    torn.windowStart = newest.windowStart;
     torn.last.putAll(newest.last);
     torn.minEpoch.putAll(newest.minEpoch);
     versions.clear();

@@ -9,18 +9,14 @@ import dev.marmot.proto.v1.Epoch;
 import dev.marmot.proto.v1.OrderItem;
 import dev.marmot.proto.v1.OrderLogEntry;
 import dev.marmot.proto.v1.Record;
-import dev.marmot.sqlite.CapturedChanges;
 import dev.marmot.sqlite.LogRow;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
 import dev.marmot.sqlite.RowImage;
-import dev.marmot.sqlite.RowKey;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,16 +25,10 @@ import org.jspecify.annotations.Nullable;
  * position. Confined to the simulation's thread.
  */
 final class OrderReference {
-  /**
-   * An accepted record.
-   *
-   * @param slot place among the accepted records at its position
-   * @param rows that it writes, where they belong
-   */
-  record Accepted(
-      long position, int slot, ChangeSetId id, long file, List<RowImage> rows, boolean fence) {
-    Set<Long> keyHashes() {
-      return rows.stream().map(RowImage::keyHash).collect(Collectors.toSet());
+  /** An accepted record, with the sorted keys of its rows. */
+  record Accepted(long position, ChangeSetId id, List<Integer> keys) {
+    static Accepted of(long position, ChangeSetId id, List<RowImage> rows) {
+      return new Accepted(position, id, rows.stream().map(OpaqueRows::key).sorted().toList());
     }
   }
 
@@ -46,7 +36,7 @@ final class OrderReference {
   record Snapshot(
       Map<Integer, LastApplied> last,
       Map<Integer, Long> minEpoch,
-      Map<RowKey, RowImage> rows,
+      Map<Integer, Long> rows,
       List<Accepted> accepted) {}
 
   private final Captures captures;
@@ -54,14 +44,10 @@ final class OrderReference {
   private final Coverage coverage;
   private final Map<Integer, LastApplied> last = new HashMap<>();
   private final Map<Integer, Long> minEpoch = new HashMap<>();
-  private final Map<RowKey, RowImage> rows = new HashMap<>();
+  private final Map<Integer, Long> rows = new HashMap<>();
   private final List<Snapshot> snapshots = new ArrayList<>();
-  private final ConflictReference conflicts;
-  private final MoveReference moves;
 
-  OrderReference(Captures captures, WriteLedger ledger, Coverage coverage, int windowKeys) {
-    this.conflicts = new ConflictReference(windowKeys);
-    this.moves = new MoveReference(conflicts, coverage);
+  OrderReference(Captures captures, WriteLedger ledger, Coverage coverage) {
     this.captures = captures;
     this.ledger = ledger;
     this.coverage = coverage;
@@ -70,10 +56,6 @@ final class OrderReference {
   /** State after the entry at an index. */
   Snapshot at(long index) {
     return snapshots.get((int) index);
-  }
-
-  ConflictReference conflicts() {
-    return conflicts;
   }
 
   long minEpoch(int origin) {
@@ -93,9 +75,8 @@ final class OrderReference {
           judge(item.getRecord(), index, accepted);
         }
       }
-      conflicts.passed(index); // Raft's own entries are nobody's: nothing is done at them
     }
-    Map<RowKey, RowImage> now =
+    Map<Integer, Long> now =
         snapshots.isEmpty() || !accepted.isEmpty() ? Map.copyOf(rows) : at(index - 1).rows();
     snapshots.add(new Snapshot(Map.copyOf(last), Map.copyOf(minEpoch), now, accepted));
   }
@@ -143,14 +124,12 @@ final class OrderReference {
     List<RowImage> written = List.of();
     if (record.hasFence()) {
       coverage.count(Event.FENCES);
-      conflicts.fence(index, id.origin());
     } else {
       Capture capture = captures.named(id);
       checkCauses(id, capture);
       deliver(id, capture);
-      CapturedChanges placed = moves.place(id, index, capture.changes());
-      written = placed.rows();
-      conflicts.apply(index, id.origin(), placed, rows);
+      written = capture.changes().rows();
+      written.forEach(row -> OpaqueRows.write(rows, row));
       coverage.count(Event.INLINE_RECORDS, record.getChunks() == 0 ? 1 : 0);
     }
     last.put(
@@ -161,8 +140,7 @@ final class OrderReference {
             record.getMaxSeq(),
             new LogRow(record.getNewestSeq(), record.getMark()),
             record.getFile()));
-    accepted.add(
-        new Accepted(index, accepted.size(), id, record.getFile(), written, record.hasFence()));
+    accepted.add(Accepted.of(index, id, written));
     coverage.count(Event.ACCEPTED);
     Trace.print("  %s accepted at %d, maxSeq %d", id, index, record.getMaxSeq());
   }
@@ -190,16 +168,10 @@ final class OrderReference {
     for (RowImage row : capture.changes().rows()) {
       Long token =
           row.tombstone()
-              ? capture.deletes().get(SampleTable.key(row))
-              : Long.valueOf(SampleTable.token(row));
-      LocalWrite write = token == null ? null : ledger.write(token);
-      if (write != null
-          && write.node == id.origin()
-          && write.delete == row.tombstone()
-          && write.isOf(SampleTable.key(row))) {
-        write.delivered.add(id);
-      } else if (write != null && write.node == id.origin()) {
-        write.covered = true; // a row that it displaced travels for it
+              ? capture.deletes().get(OpaqueRows.key(row))
+              : Long.valueOf(OpaqueRows.token(row));
+      if (token != null) {
+        ledger.write(token).delivered.add(id);
       }
     }
   }

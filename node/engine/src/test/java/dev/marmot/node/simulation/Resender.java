@@ -46,8 +46,8 @@ final class Resender {
   private Chunk ofNow(Chunk chunk) {
     List<RowImage> rows = new ArrayList<>();
     for (RowImage row : ChangeSetCodec.decode(chunk.getRows().toByteArray())) {
-      RowImage stored = disk.current().rows.get(SampleTable.key(row));
-      rows.add(stored != null ? stored : SampleTable.tombstone(SampleTable.key(row)));
+      int key = OpaqueRows.key(row);
+      rows.add(OpaqueRows.image(key, disk.current().rows.get(key)));
     }
     return chunk.toBuilder().setRows(ByteString.copyFrom(ChangeSetCodec.encode(rows))).build();
   }

@@ -2,11 +2,9 @@ package dev.marmot.node.simulation;
 
 /**
  * Rules whose place is not in the replication package: the simulation breaks them in what it puts
- * in the place of SQLite, of the hooks and of the disk.
+ * in the place of the state machine, of Raft and of the disk.
  */
 enum Sabotage {
-  /** The hooks log a noted key although its row is still there. */
-  NOTES_ARE_WRITES,
   /** After a power loss the bookkeeping is newer than the rows. */
   POSITION_OUTSIDE_TRANSACTION,
   /** A chunk that is proposed again carries the rows of now. */

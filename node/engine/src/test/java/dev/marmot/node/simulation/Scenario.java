@@ -14,14 +14,12 @@ import dev.marmot.proto.v1.Record;
 import dev.marmot.raft.LogId;
 import dev.marmot.sqlite.CaptureLimits;
 import dev.marmot.sqlite.RowImage;
-import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.codec.ChangeSetCodec;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
 /** Three nodes that do what a test tells them, step by step. Confined to the test's thread. */
@@ -53,12 +51,10 @@ final class Scenario {
                 leftOut),
             0,
             false,
-            true,
             0,
-            Setup.More.NONE,
             Set.of(),
             Set.of());
-    world = new World(setup, Optional.empty());
+    world = new World(setup);
     checked = leftOut.isEmpty();
     if (!checked) {
       world.checker().sleep();
@@ -81,32 +77,12 @@ final class Scenario {
 
   // ---- applications
 
-  /** An application runs a transaction. */
-  Scenario transact(int node, Consumer<Statements> work) {
-    MemoryDisk disk = node(node).disk;
-    MemoryFile next = disk.current().copy();
-    Statements statements =
-        new Statements(
-            next,
-            Set.of(),
-            new Statements.Recorder() {
-              @Override
-              public LocalWrite wrote(RowKey key, boolean delete) {
-                return world.ledger().add(node, next.file, key, delete);
-              }
-
-              @Override
-              public void replaced(RowImage row, LocalWrite by) {
-                world.ledger().replaced(row, by);
-              }
-            });
-    work.accept(statements);
-    disk.commit(next, statements.writes());
-    return this;
+  Application application(int node) {
+    return node(node).application;
   }
 
   /** A row that an application has just written is too large to be sent. */
-  void enlarge(int node, RowKey key) {
+  void enlarge(int node, int key) {
     MemoryFile next = file(node).copy();
     next.large.add(key);
     node(node).disk.commit(next, List.of());
@@ -280,7 +256,7 @@ final class Scenario {
 
   private boolean holds(ChangeSetId id, long token) {
     return world.captures().named(id).changes().rows().stream()
-        .anyMatch(row -> !row.tombstone() && SampleTable.token(row) == token);
+        .anyMatch(row -> !row.tombstone() && OpaqueRows.token(row) == token);
   }
 
   private Scenario proposeFromOutside(ByteString entry) {
@@ -314,7 +290,6 @@ final class Scenario {
       nodes.forEach(node -> propose(node.id).purge(node.id));
       order();
       nodes.forEach(node -> apply(node.id));
-      nodes.forEach(node -> nodes.forEach(from -> learn(node, from)));
       if (nodes.stream().allMatch(node -> node.snapshotNeeded() < 0)) {
         nodes.forEach(SimulatedNode::giveUpDonation); // nobody asks any more
       }
@@ -327,12 +302,6 @@ final class Scenario {
     }
     throw new Violation(
         "never comes to rest: %s".formatted(nodes.stream().map(SimulatedNode::describe).toList()));
-  }
-
-  private static void learn(SimulatedNode node, SimulatedNode from) {
-    if (node != from) {
-      node.life().applier().learn(from.disk.current().conflictsBeyond(node.disk.current()));
-    }
   }
 
   // ---- what one sees

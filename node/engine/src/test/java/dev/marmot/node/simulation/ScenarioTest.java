@@ -51,7 +51,12 @@ final class ScenarioTest {
   @Test
   void everyRule_isLeftOutBySomeTest() {
     assertThat(
-            Stream.of(Rule.ofLogs(), Rule.ofTerms(), Rule.ofKeyBlocks(), Rule.ofLargeTransactions())
+            Stream.of(
+                    Rule.ofLogs(),
+                    Rule.ofRows(),
+                    Rule.ofTerms(),
+                    Rule.ofKeyBlocks(),
+                    Rule.ofLargeTransactions())
                 .flatMap(Set::stream))
         .containsExactlyInAnyOrder(Rule.values());
   }

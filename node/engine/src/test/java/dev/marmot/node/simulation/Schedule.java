@@ -81,15 +81,6 @@ record Schedule(long seed, Setup setup, List<Step> steps, List<Integer> kept) {
     };
   }
 
-  /** Another one of six has tables for which SQLite chooses the keys, declared or not. */
-  private static Setup.More more(long seed) {
-    return switch ((int) (seed % 12)) {
-      case 0 -> Setup.More.KEYLESS;
-      case 6 -> Setup.More.THREADS;
-      default -> Setup.More.NONE;
-    };
-  }
-
   /** Whether nodes apply nothing for a while now and then: in one schedule of twelve. */
   boolean holds() {
     return seed % 12 == 10;
@@ -104,6 +95,9 @@ record Schedule(long seed, Setup setup, List<Step> steps, List<Integer> kept) {
     if (seed % 13 == 1 || seed % 13 == 9) {
       ground.add(Setup.Ground.SLOW_DISKS);
     }
+    if (seed % 12 == 0) {
+      ground.add(Setup.Ground.OLDER_DISKS);
+    }
     return ground;
   }
 
@@ -112,7 +106,7 @@ record Schedule(long seed, Setup setup, List<Step> steps, List<Integer> kept) {
     SplittableRandom random = new SplittableRandom(seed);
     Setup setup =
         Setup.random(random, new SplittableRandom(~seed))
-            .withRows(largeEvery(seed), more(seed))
+            .withLargeRows(largeEvery(seed))
             .with(ground(seed));
     List<Step> steps = new ArrayList<>(length);
     for (int i = 0; i < length; i++) {

@@ -15,10 +15,9 @@ final class ScriptPhrases {
   private static final Map<String, String> WORDS =
       Map.of(
           "NODE", "(n\\d|every node)",
-          "KEY", "([a-dx-z])",
-          "ROW", "([a-drtx-z] \\d)",
-          "ROWS", "([a-drtx-z] \\d(?:, [a-drtx-z] \\d)*)",
-          "LOSSES", "([a-drtx-z] \\d [a-z ]+(?:, [a-drtx-z] \\d [a-z ]+)*)",
+          "KEY", "([a-d])",
+          "ROW", "([a-d] \\d)",
+          "ROWS", "([a-d] \\d(?:, [a-d] \\d)*)",
           "LOG", "(the order log|shard \\d)");
 
   private static final List<Phrase> ALL =
@@ -27,11 +26,6 @@ final class ScriptPhrases {
           new Phrase("NODE writes ROWS", (p, w) -> p.write(w.group(1), w.group(2))),
           new Phrase(
               "NODE writes ROW, too large to send", (p, w) -> p.writeLarge(w.group(1), w.group(2))),
-          new Phrase(
-              "NODE writes ROW, which references ROW",
-              (p, w) -> p.writeReference(w.group(1), w.group(2), w.group(3))),
-          new Phrase(
-              "NODE changes ROW to ROW", (p, w) -> p.change(w.group(1), w.group(2), w.group(3))),
           new Phrase("NODE deletes KEY", (p, w) -> p.delete(w.group(1), w.group(2))),
           // what nodes do
           new Phrase("NODE proposes", each(Scenario::propose)),
@@ -63,11 +57,6 @@ final class ScriptPhrases {
           // what must hold
           new Phrase("NODE shows ROWS", (p, w) -> p.shows(w.group(1), w.group(2))),
           new Phrase("NODE shows nothing", (p, w) -> p.shows(w.group(1), "nothing")),
-          new Phrase(
-              "NODE shows that ROW references ROW",
-              (p, w) -> p.showsReference(w.group(1), w.group(2), w.group(3))),
-          new Phrase("NODE reports LOSSES", (p, w) -> p.reports(w.group(1), w.group(2))),
-          new Phrase("NODE reports nothing", (p, w) -> p.reports(w.group(1), "nothing")),
           new Phrase("NODE has a whole snapshot", (p, w) -> p.hasSnapshot(w.group(1), true)),
           new Phrase("NODE has no whole snapshot", (p, w) -> p.hasSnapshot(w.group(1), false)),
           new Phrase("NODE notices that its disk is old, and stops", each(Scenario::notice)));

@@ -12,17 +12,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class SeedsThatFailedTest {
   @ParameterizedTest
   @CsvSource({
-    "16, 600", // a parked row displaced by the change set that deletes it: a false conflict
-    "169, 600", // the same for a row that is parked under a pending key
-    "343, 600", // a noted key that was deleted meanwhile travels twice
-    "3267, 600", // displaced by a value given up again, after every application had replaced it
     "3731, 600", // a server is set back, and then to a newer image that was taken before that
     "4129, 600", // a follower acknowledges what a former leader had sent
     "5771, 600", // a node dies for ever while it cannot send
     "5983, 600", // as 4129
-    "14802, 600", // changes are cut between an old row and a new one of the same key
     "37318, 600", // a server is set back to before the first epoch of its new raft directory
-    "3012887, 600", // a withdrawn row cuts a transaction in two
     "4013474, 600", // as 37318
     "4019476, 600", // a former leader hears of an entry that was replaced since
     "4025163, 600", // a copy skips a hole while the applier reads from it

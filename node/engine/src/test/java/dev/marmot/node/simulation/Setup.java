@@ -14,9 +14,7 @@ import java.util.random.RandomGenerator;
  * @param maxRows rows after which an apply transaction takes no further entry
  * @param faultPercent how many of the faults that are drawn happen
  * @param nodesDie whether nodes may die for ever
- * @param purges whether the logs are purged, so that snapshots are needed
  * @param largeEvery of so many written rows one is too large to be sent; 0 when none is
- * @param more which tables are written beside those whose keys the application gives
  * @param ground what else happens below the protocol
  */
 record Setup(
@@ -27,9 +25,7 @@ record Setup(
     ProtocolRules rules,
     int faultPercent,
     boolean nodesDie,
-    boolean purges,
     int largeEvery,
-    More more,
     Set<Ground> ground,
     Set<Sabotage> sabotage) {
   /** What happens in some schedules only. */
@@ -37,16 +33,9 @@ record Setup(
     /** Servers are added, replaced and removed. */
     MEMBERS_CHANGE,
     /** Raft logs are synced late, so that a power loss takes more of them. */
-    SLOW_DISKS
-  }
-
-  /** Tables for which SQLite chooses the keys. */
-  enum More {
-    NONE,
-    /** They declare none. */
-    KEYLESS,
-    /** They declare an INTEGER PRIMARY KEY, and others reference it. */
-    THREADS
+    SLOW_DISKS,
+    /** Most crashes put back an older copy of a disk, or of a part of it. */
+    OLDER_DISKS
   }
 
   /**
@@ -82,50 +71,25 @@ record Setup(
         rules,
         pick(random, 15, 40, 100),
         random.nextInt(3) == 0,
-        true,
         0,
-        More.NONE,
         Set.of(),
         Set.of());
   }
 
   /**
-   * The same with other rows.
+   * The same with oversized rows.
    *
    * @param every of so many written rows one is too large to be sent; 0 when none is
-   * @param others which tables are written, too
    */
-  Setup withRows(int every, More others) {
+  Setup withLargeRows(int every) {
     return new Setup(
-        nodes,
-        shards,
-        maxRows,
-        origin,
-        rules,
-        faultPercent,
-        nodesDie,
-        purges,
-        every,
-        others,
-        ground,
-        sabotage);
+        nodes, shards, maxRows, origin, rules, faultPercent, nodesDie, every, ground, sabotage);
   }
 
   /** The same with more that happens below the protocol. */
   Setup with(Set<Ground> other) {
     return new Setup(
-        nodes,
-        shards,
-        maxRows,
-        origin,
-        rules,
-        faultPercent,
-        nodesDie,
-        purges,
-        largeEvery,
-        more,
-        other,
-        sabotage);
+        nodes, shards, maxRows, origin, rules, faultPercent, nodesDie, largeEvery, other, sabotage);
   }
 
   /** The same without some rules of the protocol. */
@@ -140,43 +104,7 @@ record Setup(
         fewer,
         faultPercent,
         nodesDie,
-        purges,
         largeEvery,
-        more,
-        ground,
-        sabotage);
-  }
-
-  /** The same with other options of the origins. */
-  Setup with(OriginOptions other) {
-    return new Setup(
-        nodes,
-        shards,
-        maxRows,
-        other,
-        rules,
-        faultPercent,
-        nodesDie,
-        purges,
-        largeEvery,
-        more,
-        ground,
-        sabotage);
-  }
-
-  /** The same without purging. */
-  Setup withoutPurging() {
-    return new Setup(
-        nodes,
-        shards,
-        maxRows,
-        origin,
-        rules,
-        faultPercent,
-        nodesDie,
-        false,
-        0,
-        more,
         ground,
         sabotage);
   }
@@ -191,9 +119,7 @@ record Setup(
         rules,
         faultPercent,
         nodesDie,
-        purges,
         largeEvery,
-        more,
         ground,
         Set.of(broken));
   }

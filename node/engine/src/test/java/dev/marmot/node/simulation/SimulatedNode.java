@@ -17,9 +17,8 @@ import dev.marmot.node.simulation.Coverage.Event;
 import dev.marmot.raft.Floor;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.OrderedLogs;
-import dev.marmot.sqlite.CapturedChanges;
+import dev.marmot.sqlite.ChangeSource;
 import dev.marmot.sqlite.ReplicaState;
-import dev.marmot.sqlite.ReplicaStore;
 import dev.marmot.sqlite.Snapshot;
 import java.time.Duration;
 import java.util.Arrays;
@@ -40,8 +39,7 @@ final class SimulatedNode {
   /** What lives and dies with the process. */
   record Life(
       SimulatedLogs logs,
-      MemoryReplicaStore store,
-      Optional<TwinStore> twin,
+      MemoryMachine machine,
       ChunkIndex chunks,
       Applier applier,
       Origin origin,
@@ -84,7 +82,6 @@ final class SimulatedNode {
   boolean donorWaits;
 
   private final World world;
-  private final Optional<SqliteTwin> twin;
   private final SimulatedEpochs epochs = new SimulatedEpochs(hazard);
   final Restores restores;
   private @Nullable Life life;
@@ -94,10 +91,7 @@ final class SimulatedNode {
     this.id = id;
     this.world = world;
     this.disk = new MemoryDisk(world.nextFile());
-    this.application = new Application(id, world, this::repeatInTwin);
-    this.twin = world.twins().map(directory -> new SqliteTwin(directory, id));
-    twin.ifPresent(SqliteTwin::replace);
-    twin.ifPresent(disk::mirrorIn);
+    this.application = new Application(id, disk, world);
     this.floors = new Floor[world.logs().logs()];
     Arrays.fill(floors, Floor.NONE);
     this.restores = new Restores(this, world, epochs);
@@ -119,10 +113,8 @@ final class SimulatedNode {
   void start(RandomGenerator random) {
     restores.start(random);
     world.logs().started(id, random);
-    MemoryReplicaStore memory =
-        new MemoryReplicaStore(disk, observer(), hazard, world.setup().sabotage());
-    Optional<TwinStore> both = twin.map(one -> new TwinStore(memory, disk, one));
-    ReplicaStore store = both.isPresent() ? both.get() : memory;
+    MemoryMachine machine = new MemoryMachine(id, disk, hazard, world);
+    ChangeSource store = machine.source();
     ChunkIndex chunks = new ChunkIndex(store::state, world.setup().rules());
     Skips skips = new Skips(store, world.setup().rules());
     SimulatedLogs logs =
@@ -139,7 +131,7 @@ final class SimulatedNode {
         new Applier(
             id,
             watched(logs, olderCopy),
-            store,
+            machine,
             chunks,
             world.setup().maxRows(),
             world.setup().rules(),
@@ -167,7 +159,7 @@ final class SimulatedNode {
                 Duration.ofSeconds(4),
                 () -> world.logs().log(0).leads(id) && !standsStill,
                 world.setup().rules()));
-    life = new Life(logs, memory, both, chunks, applier, origin, skips, upkeep, olderCopy);
+    life = new Life(logs, machine, chunks, applier, origin, skips, upkeep, olderCopy);
     origin.open();
   }
 
@@ -175,7 +167,7 @@ final class SimulatedNode {
     return sabotaged(Sabotage.OLDER_COPIES_GO_ON) ? logs : new WatchedLogs(logs, olderCopy);
   }
 
-  private OlderCopyCheck olderCopyCheck(ReplicaStore store) {
+  private OlderCopyCheck olderCopyCheck(ChangeSource store) {
     return new OlderCopyCheck(
         id,
         store.state(),
@@ -211,23 +203,6 @@ final class SimulatedNode {
         : (log, entry) -> entry;
   }
 
-  private MemoryReplicaStore.Observer observer() {
-    return new MemoryReplicaStore.Observer() {
-      @Override
-      public void captured(CapturedChanges changes, MemoryFile file) {
-        world.captures().captured(id, changes, file);
-      }
-
-      @Override
-      public void applied(MemoryFile before, MemoryFile after) {
-        world.checker().applied(id, before, after);
-        if (life != null) {
-          life.twin().ifPresent(TwinStore::applied);
-        }
-      }
-    };
-  }
-
   /** The process dies, with all that it had in memory. */
   void stop() {
     world.logs().stopped(id);
@@ -236,7 +211,6 @@ final class SimulatedNode {
       ended.logs().die();
       world.captures().processDied(id);
       hazard.disarm();
-      ended.twin().ifPresent(TwinStore::close);
 
       donation = null;
       donorWaits = false;
@@ -247,37 +221,7 @@ final class SimulatedNode {
   /** The file is lost; a new one takes its place. */
   void replaceFile() {
     Trace.print("  n%d loses its file", id);
-    twin.ifPresent(SqliteTwin::replace);
     disk.replace(world.nextFile());
-  }
-
-  void close() {
-    stop();
-    twin.ifPresent(SqliteTwin::close);
-  }
-
-  /** The real file runs the same statements; its change log must name the same keys. */
-  private void repeatInTwin(MemoryFile next, Statements statements) {
-    if (twin.isEmpty()) {
-      return;
-    }
-    long before = disk.current().newestSeq;
-    twin.get().transact(statements.sql());
-    List<MemoryFile.Change> changes = twin.get().changesAfter(before);
-    TwinStore.same(
-        "changed keys",
-        keys(next.changeLog.stream().filter(change -> change.seq() > before).toList()),
-        keys(changes));
-    next.relog(before, changes);
-    statements.writes().forEach(write -> write.seq = next.newestSeq);
-  }
-
-  private static List<String> keys(List<MemoryFile.Change> changes) {
-    return changes.stream()
-        .map(change -> SampleTable.show(change.key()))
-        .distinct()
-        .sorted()
-        .toList();
   }
 
   /** Hands over what the copy of a log has committed, up to an index. */
@@ -335,7 +279,7 @@ final class SimulatedNode {
     Donation current = donation;
     if (current == null) {
       world.coverage().count(Event.DONATIONS);
-      current = Installs.begin(id, life(), maxRows, rules);
+      current = Installs.begin(life(), maxRows, rules);
       donation = current;
     }
     try {
@@ -375,10 +319,7 @@ final class SimulatedNode {
     return state.position() == world.logs().log(0).lastProposed()
         && progress.ready()
         && progress.inFlight() == 0
-        && life().store().pendingChanges() == 0
-        && disk.current().parked.isEmpty()
-        && disk.current().skipped.isEmpty()
-        && disk.current().hidden.isEmpty()
+        && disk.current().settledSeq >= disk.current().newestSeq
         && life().chunks().open() == 0
         && life().chunks().openChunks().isEmpty()
         && snapshotNeeded() < 0;
@@ -386,14 +327,12 @@ final class SimulatedNode {
 
   String describe() {
     MemoryFile file = disk.current();
-    return "n%d: position %d of %d, pending %d, parked %s, skipped %s, open %d, %s, copies %s from %s"
+    return "n%d: position %d of %d, pending %d, open %d, %s, copies %s from %s"
         .formatted(
             id,
             file.position,
             world.logs().log(0).end(),
             file.pending().size(),
-            file.parked.keySet().stream().map(SampleTable::show).toList(),
-            file.skipped.stream().map(SampleTable::show).toList(),
             life().chunks().open(),
             life().origin().progress(),
             copies(),

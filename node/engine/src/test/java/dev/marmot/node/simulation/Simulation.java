@@ -9,7 +9,7 @@ import dev.marmot.proto.v1.Fence;
 import dev.marmot.proto.v1.VerifyFence;
 import dev.marmot.raft.Floor;
 import dev.marmot.raft.LogId;
-import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
 
@@ -29,15 +29,8 @@ final class Simulation {
   private long fences;
 
   Simulation(Schedule schedule) {
-    this(schedule, Optional.empty());
-  }
-
-  /**
-   * @param twins where to keep a real SQLite file beside each file in memory, if anywhere
-   */
-  Simulation(Schedule schedule, Optional<Path> twins) {
     this.schedule = schedule;
-    this.world = new World(schedule.setup(), twins);
+    this.world = new World(schedule.setup());
     world.checkAtOnce();
     this.members = new MemberChanges(world);
     this.installs = new Installs(world, (donor, random) -> crash(donor, random, false));
@@ -45,11 +38,6 @@ final class Simulation {
 
   Coverage coverage() {
     return world.coverage();
-  }
-
-  /** Closes what is open outside the memory. */
-  void close() {
-    world.nodes().forEach(SimulatedNode::close);
   }
 
   /** Runs it all; throws what is found, a {@link Violation} or an exception of the protocol's. */
@@ -114,11 +102,8 @@ final class Simulation {
   }
 
   private void transact(SimulatedNode node, SplittableRandom random) {
-    if (!node.dead
-        && node.application.transact(node.disk, schedule.setup().sabotage(), random)
-        && node.isUp()) {
+    if (!node.dead && node.application.transact(random)) {
       Trace.print("  n%d writes, seq %d", node.id, node.disk.current().newestSeq);
-      node.life().store().applicationCommitted();
     }
   }
 
@@ -179,7 +164,6 @@ final class Simulation {
           if (!node.standsStill) {
             installs.step(node, random);
           }
-          learn(node, world.nodes().get(random.nextInt(world.nodes().size())));
         }
         case INTERLEAVE -> interleave(node, random);
         default -> throw new IllegalStateException("unknown step " + step);
@@ -207,9 +191,7 @@ final class Simulation {
     Origin origin = node.life().origin();
     long epoch = origin.progress().epoch();
     origin.step(clock);
-    if (schedule.setup().purges()) {
-      upkeep(node);
-    }
+    upkeep(node);
     if (epoch != 0 && origin.progress().epoch() > epoch) {
       world.coverage().count(Event.REOPENED_EPOCHS);
     }
@@ -245,7 +227,7 @@ final class Simulation {
     int turn = random.nextInt(4);
     if (turn == 0 && !node.busy.contains(Part.LOGS)) {
       deliver(node, random);
-    } else if (turn == 1 && !node.life().store().isWriting()) {
+    } else if (turn == 1 && !node.life().machine().isWriting()) {
       transact(node, random);
     } else if (turn == 2 && !node.busy.contains(Part.APPLIER)) {
       apply(node);
@@ -286,18 +268,6 @@ final class Simulation {
     if (random.nextInt(4) == 0) {
       node.busy.add(Part.APPLIER);
       world.coverage().count(Event.ECHOES_SETTLED, node.life().applier().settle() ? 1 : 0);
-      node.busy.remove(Part.APPLIER);
-    }
-  }
-
-  /** A node takes from another one what its conflict log lacks. */
-  private void learn(SimulatedNode node, SimulatedNode from) {
-    boolean reachable =
-        node.unreachable != SimulatedNode.EVERYTHING
-            && from.unreachable != SimulatedNode.EVERYTHING;
-    if (node != from && !from.dead && from.isUp() && reachable) {
-      node.busy.add(Part.APPLIER);
-      node.life().applier().learn(from.disk.current().conflictsBeyond(node.disk.current()));
       node.busy.remove(Part.APPLIER);
     }
   }
@@ -363,12 +333,19 @@ final class Simulation {
         world.coverage().count(Event.DAMAGED_LOGS);
       }
     }
-    int luck = random.nextInt(100);
+    boolean older = world.has(Setup.Ground.OLDER_DISKS);
+    int luck = older ? random.nextInt(12, 24) : random.nextInt(100);
+    MemoryFile before = node.disk.current();
     if (world.canSpare(node)) {
       node.restores.strike(luck, random);
     }
     for (int i = random.nextInt(3); i > 0; i--) {
       transact(node, random); // the application goes on before the process is back
+    }
+    // It may fill up an older copy, so that only the marks of the change log tell.
+    boolean fillsUp = older && luck % 2 == 0 && node.disk.current().file == before.file;
+    while (fillsUp && node.disk.current().newestSeq < before.newestSeq) {
+      node.application.transact(List.of(random.nextInt(OpaqueRows.KEYS)), false);
     }
   }
 
@@ -383,7 +360,7 @@ final class Simulation {
         start(node, random);
       }
     }
-    if (!schedule.setup().purges() || random.nextInt(3) == 0) { // else their chunks expire
+    if (random.nextInt(3) == 0) { // else their chunks expire
       world.nodes().stream().filter(n -> n.dead).forEach(n -> Strays.remove(world, n.id));
     }
     for (int round = 0; round < CALM_ROUNDS; round++) {
@@ -413,8 +390,8 @@ final class Simulation {
       members.finish(random);
     }
     for (SimulatedNode node : world.living()) {
-      if (!node.dead && node.application.shrink(node.disk) && node.isUp()) {
-        node.life().store().applicationCommitted();
+      if (!node.dead) {
+        node.application.shrink();
       }
       if (!node.isUp()) {
         start(node, random);
@@ -423,9 +400,7 @@ final class Simulation {
           node,
           () -> {
             node.life().origin().step(clock);
-            if (schedule.setup().purges()) {
-              upkeep(node);
-            }
+            upkeep(node);
           });
     }
     world.network().settle(world::mayLead);
@@ -442,9 +417,6 @@ final class Simulation {
             node.disk.sync();
             installs.step(node, random);
           });
-    }
-    for (SimulatedNode node : world.living()) {
-      guarded(node, () -> world.living().forEach(from -> learn(node, from)));
     }
     if (world.living().stream().allMatch(node -> node.isUp() && node.snapshotNeeded() < 0)) {
       world.living().forEach(SimulatedNode::giveUpDonation); // nobody asks any more

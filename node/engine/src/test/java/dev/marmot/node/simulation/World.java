@@ -9,10 +9,8 @@ import dev.marmot.proto.v1.OrderLogEntry;
 import dev.marmot.proto.v1.Record;
 import dev.marmot.raft.LogId;
 import dev.marmot.sqlite.ReplicaState;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.IntPredicate;
@@ -26,24 +24,17 @@ final class World implements RaftHosts {
   private final Captures captures = new Captures(coverage);
   private final KnownRecords records = new KnownRecords();
   private final OrderReference reference;
-  private final ConflictChecker conflicts;
   private final StateChecker checker;
-  private final Optional<Path> twins;
   private final List<SimulatedNode> nodes = new ArrayList<>();
   private final RaftGroups logs;
   private final Network network;
   private long files;
   private boolean atOnce;
 
-  /**
-   * @param twins where to keep a real SQLite file beside each file in memory, if anywhere
-   */
-  World(Setup setup, Optional<Path> twins) {
-    this.twins = twins;
+  World(Setup setup) {
     this.setup = setup;
-    this.reference = new OrderReference(captures, ledger, coverage, setup.rules().windowKeys());
-    this.conflicts = new ConflictChecker(reference, captures, ledger, coverage);
-    this.checker = new StateChecker(reference, conflicts, coverage);
+    this.reference = new OrderReference(captures, ledger, coverage);
+    this.checker = new StateChecker(reference, coverage);
     this.logs = new RaftGroups(this, reference::ordered, records::stored);
     this.network = new Network(logs, this::proposed, this::isCutOff, coverage);
     for (int id = 1; id <= setup.nodes(); id++) {
@@ -91,10 +82,6 @@ final class World implements RaftHosts {
 
   private boolean isCutOff(int node) {
     return nodes.get(node - 1).unreachable == SimulatedNode.EVERYTHING;
-  }
-
-  Optional<Path> twins() {
-    return twins;
   }
 
   long nextFile() {
@@ -153,10 +140,6 @@ final class World implements RaftHosts {
 
   StateChecker checker() {
     return checker;
-  }
-
-  ConflictChecker conflicts() {
-    return conflicts;
   }
 
   RaftGroups logs() {
@@ -233,10 +216,9 @@ final class World implements RaftHosts {
     return nodes.stream().filter(node -> !node.dead).toList();
   }
 
-  /** A node that has to join again needs all others; a real file would have to be set back, too. */
+  /** A node that has to join again needs all others. */
   boolean mayGoBack() {
-    return twins().isEmpty()
-        && !setup().nodesDie()
+    return !setup().nodesDie()
         && !setup().membersChange()
         && nodes.stream().noneMatch(other -> other.restores.mustJoin());
   }

@@ -1,56 +1,43 @@
 package dev.marmot.node.replication.apply;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
-import dev.marmot.node.replication.apply.HeldRetry.Retried;
-import dev.marmot.node.replication.apply.RowidRules.Placed;
-import dev.marmot.node.replication.order.ChangeSet;
+import dev.marmot.node.replication.apply.StateMachine.Applied;
+import dev.marmot.node.replication.apply.StateMachine.Following;
+import dev.marmot.node.replication.apply.StateMachine.Needs;
+import dev.marmot.node.replication.apply.StateMachine.Step;
+import dev.marmot.node.replication.apply.StateMachine.UnsentCommitsException;
 import dev.marmot.node.replication.order.ChunkIndex;
 import dev.marmot.node.replication.order.ProtocolRules;
-import dev.marmot.node.replication.order.ProtocolRules.Rule;
-import dev.marmot.proto.v1.Fence;
 import dev.marmot.raft.OrderedLogs;
-import dev.marmot.sqlite.ApplyTarget;
-import dev.marmot.sqlite.ApplyTransaction;
-import dev.marmot.sqlite.Conflict;
-import dev.marmot.sqlite.InstallTransaction;
 import dev.marmot.sqlite.Migration;
 import dev.marmot.sqlite.OrderedSchema;
-import dev.marmot.sqlite.PreparedMigration;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.Snapshot;
-import dev.marmot.sqlite.SnapshotTarget;
-import dev.marmot.sqlite.WriteYieldedException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Supplier;
 
 /**
- * Walks the order log and applies it: each step is one SQLite transaction that holds the rows of
- * one or several consecutive entries together with the position and all bookkeeping. Confined to
- * the applier thread.
+ * Walks the order log and applies it: each step is one transaction of the state machine that holds
+ * the rows of one or several consecutive entries together with the position and all bookkeeping.
+ * Confined to the applier thread.
  */
 public final class Applier {
 
   /** A plan with fewer rows waits for more where another transaction was just before. */
   private static final int FEW_ROWS = 200;
 
-  private final ApplyTarget store;
+  private final StateMachine machine;
   private final ChunkIndex chunks;
   private final Planner planner;
-  private final int self;
   private final int maxRows;
   private final Observer observer;
-  private final ProtocolRules rules;
-  private final HeldRetry heldRetry;
   private final Echoes echoes;
-  private final Migrations migrations;
   private final Fencing fencing;
+  private final Following following = new Later();
   private MirrorGate mirror = MirrorGate.NONE;
-  private @Nullable WriterWindow window;
 
   /** The position after which an entry waits for a mirror, so that it is not decoded again. */
   private long stopped = Long.MIN_VALUE;
@@ -68,23 +55,18 @@ public final class Applier {
   public Applier(
       int self,
       OrderedLogs logs,
-      ApplyTarget store,
+      StateMachine machine,
       ChunkIndex chunks,
       int maxRows,
       ProtocolRules rules,
       Observer observer) {
-    this.self = self;
-    this.store = store;
+    this.machine = machine;
     this.chunks = chunks;
     this.maxRows = maxRows;
-    this.rules = rules;
     this.planner = new Planner(logs, chunks, rules);
     this.observer = observer;
-    this.fencing = new Fencing(self, store, planner.continuations(), rules);
-    this.heldRetry = new HeldRetry(store, observer::writing);
-    this.echoes = new Echoes(self, store, maxRows, rules);
-    this.migrations =
-        new Migrations(store.state().file(), store.hasPendingRows(), store.state().position());
+    this.fencing = new Fencing(self, machine, planner.continuations(), rules);
+    this.echoes = new Echoes(self, machine, maxRows);
   }
 
   /** Call before the first step. */
@@ -104,7 +86,8 @@ public final class Applier {
   public boolean step(int mostRows) {
     try {
       return fencing.allowsStep() && applyNext(mostRows);
-    } catch (Fencing.RollbackDue e) {
+    } catch (UnsentCommitsException e) {
+      fencing.begin();
       return false;
     }
   }
@@ -114,19 +97,22 @@ public final class Applier {
     if (mirror.lack().isPresent()) {
       return applyWithoutMirror();
     }
-    echoes.look();
-    boolean retried = retryHeld();
-    heldNanos = retried ? heldRetry.heldNanos() : 0;
+    Optional<Applied> retry = machine.retryHeld(observer);
+    boolean retried = retry.isPresent();
+    heldNanos = retry.map(Applied::heldNanos).orElse(0L);
     freedNanos = System.nanoTime();
-    Optional<Plan> own =
-        planner.outline(state(), mostRows).filter(plan -> echoes.accepts(plan, window()));
-    Optional<Plan> next = own.or(() -> planner.next(state(), mostRows));
+    Optional<Inspected> next =
+        planner
+            .outline(state(), mostRows)
+            .map(this::inspect)
+            .filter(own -> !own.needs().write())
+            .or(() -> planner.next(state(), mostRows).map(this::inspect));
     if (next.isEmpty()) {
       return retried;
     }
-    Plan plan = next.get();
-    List<Migration> changes = migrations.of(plan, window());
-    boolean waits = own.isPresent() || echoes.accepts(plan, window());
+    Plan plan = next.get().plan();
+    Needs needs = next.get().needs();
+    boolean waits = !needs.write();
     if (waits && !echoes.isFullFor(plan)) {
       echoes.add(plan);
       return true;
@@ -138,7 +124,7 @@ public final class Applier {
       return settle(); // here, too
     }
     List<OrderedSchema> schema =
-        changes.stream()
+        needs.migrations().stream()
             .map(Migration::schema)
             .filter(change -> !change.changes().isEmpty())
             .toList();
@@ -146,7 +132,7 @@ public final class Applier {
       return retried;
     }
     boolean allowed =
-        (changes.isEmpty() && needsNoDecision(plan))
+        !needs.decision()
             ? mirror.canFollow(
                 plan.last().index(),
                 plan.standsAlone() ? Integer.MAX_VALUE : plan.rows() + plan.entries().size())
@@ -158,47 +144,26 @@ public final class Applier {
       mirror.runAhead();
     }
     observer.writing();
-    if (changes.isEmpty()) {
-      write(plan.entries(), window(), null);
-    } else {
-      migrate(changes, plan);
-    }
+    write(plan.entries(), needs.migrations());
     mirror.prepare(); // tables may merge from now on
 
     return true;
   }
 
-  /**
-   * Whether a plan has only change sets whose origins had seen all ordered rows. A wrong answer
-   * costs time only, because the mirror catches up when it is asked for a decision.
-   */
-  private boolean needsNoDecision(Plan plan) {
-    long file = store.state().file();
-    long newest = echoes.isEmpty() ? -1 : state().position();
-    long ofOtherFiles = -1;
-    for (Plan.Entry entry : plan.entries()) {
-      for (Plan.Action action : entry.actions()) {
-        ChangeSet changes = action.written().orElse(null);
-        if (changes == null) {
-          return false;
-        }
-        ofOtherFiles = changes.file() == file ? ofOtherFiles : newest;
-        if (changes.base() < ofOtherFiles || DecidedRows.isContended(changes, window())) {
-          return false;
-        }
-        file = changes.file();
-        newest = entry.index();
-      }
-    }
-    return true;
+  private record Inspected(Plan plan, Needs needs) {}
+
+  private Inspected inspect(Plan plan) {
+    return new Inspected(plan, machine.inspect(plan, echoes.unwritten()));
   }
 
   /** Applies the epochs, terms and fences up to the next entry that a mirror has to decide. */
   private boolean applyWithoutMirror() {
     heldNanos = 0;
-    long position = store.state().position();
+    long position = machine.state().position();
     Optional<Plan> next =
-        echoes.isEmpty() && position != stopped ? planner.next(store.state(), 1) : Optional.empty();
+        echoes.isEmpty() && position != stopped
+            ? planner.next(machine.state(), 1)
+            : Optional.empty();
     List<Plan.Entry> entries =
         next.stream()
             .flatMap(plan -> plan.entries().stream())
@@ -209,7 +174,7 @@ public final class Applier {
       return false;
     }
     observer.writing();
-    write(entries, window(), null);
+    write(entries, List.of());
     return true;
   }
 
@@ -220,20 +185,9 @@ public final class Applier {
     return action.rows() > 0 || (action.written().isPresent() && action.standsAlone());
   }
 
-  /** Schema and rows are one transaction. An origin gives such a change set an entry of its own. */
-  private void migrate(List<Migration> schema, Plan plan) {
-    echoes.schemaChanged(plan.last().index());
-    WriterWindow writers = window(); // it may have to be read, and not under the write lock
-    for (int i = 0; i < schema.size(); i++) {
-      try (PreparedMigration migration = store.prepare(schema.get(i))) {
-        write(i == schema.size() - 1 ? plan.entries() : List.of(), writers, migration);
-      }
-    }
-  }
-
   /**
    * Where this node stands: what is decided up to there is in the file, but for the bookkeeping of
-   * own change sets, which may wait in memory. What survives a crash is the store's state.
+   * own change sets, which may wait in memory. What survives a crash is the machine's state.
    * Thread-safe.
    */
   public ReplicaState state() {
@@ -257,12 +211,11 @@ public final class Applier {
    */
   @CanIgnoreReturnValue
   public boolean settle() {
-    echoes.look();
     if (echoes.isEmpty() || !mirror.reaches(state().position())) {
       return false;
     }
     observer.writing();
-    write(List.of(), window(), null);
+    write(List.of(), List.of());
     return true;
   }
 
@@ -277,31 +230,42 @@ public final class Applier {
   /**
    * @param behind entries behind all that wait
    */
-  private void write(
-      List<Plan.Entry> behind, WriterWindow writers, @Nullable PreparedMigration migration) {
-    Batch batch;
-    writers.mark();
-
+  private void write(List<Plan.Entry> behind, List<Migration> migrations) {
+    Step step = new Step(echoes.next(), behind, migrations, fencing.allowsUnsent(behind));
+    Applied applied;
     try {
-      batch = transact(echoes.next(), behind, writers, migration);
-    } catch (WriteYieldedException e) {
-
-      window = writers.rollBack() ? window : null;
-      throw e;
-    } catch (RuntimeException e) {
-
-      window = null; // the transaction is rolled back: start again from what is stored
-      throw e;
+      applied = machine.apply(step, following, observer);
     } finally {
-      writers.unmark();
       echoes.tried();
     }
+    freedNanos = applied.freedNanos();
+    heldNanos += applied.heldNanos();
+    changeSets.addAndGet(applied.changeSets());
+    rows.addAndGet(applied.rows());
     chunks.dropSettled();
-    batch.tell(observer);
   }
 
-  /** Sees on the applier's thread what a committed transaction did. */
-  public interface Observer {
+  private final class Later implements Following {
+    @Override
+    public Optional<Plan> next(ReplicaState state) {
+      return planner
+          .next(state, 1)
+          .filter(plan -> !plan.standsAlone() && mirror.reaches(plan.last().index()));
+    }
+
+    @Override
+    public boolean isBetweenParts(Supplier<ReplicaState> state) {
+      return planner.continuations().isBetweenParts(state);
+    }
+
+    @Override
+    public long lag(ReplicaState state) {
+      return planner.lag(state);
+    }
+  }
+
+  /** Also decides when a transaction begins. */
+  public interface Observer extends StateMachine.Observer {
     /**
      * Something is there to be written, but little: more may come that is written with it.
      *
@@ -311,159 +275,43 @@ public final class Applier {
       return false;
     }
 
-    /** A transaction is about to begin: whoever knows a better moment returns then. */
-    default void writing() {}
-
-    /**
-     * The file still defers a row of this position, at the end of a transaction. That keeps the
-     * write lock for as long as the result is true, so that the pending writes are ordered.
-     */
-    default BooleanSupplier patienceFor(long position) {
-      return () -> false;
-    }
-
     /** Whether schema changes may be made now; until then nothing is applied. */
     default boolean mayFollow(List<OrderedSchema> changes) {
       return true;
     }
-
-    /** A change set is applied; what is told of its rows is where they belong. */
-    default void applied(Placed placed) {}
-
-    /** The same for a part of a large transaction, which is not committed yet. */
-    default void appliedPart(Placed placed, int done, int parts) {
-      applied(placed);
-    }
-
-    /** A fence was passed; nothing behind it is applied yet. */
-    default void fired(Fence fence, long position) {}
   }
 
   /**
    * Takes a snapshot in place of the entries that this node can no longer get
    * (docs/internals/protocol.md#install, the receiver's part).
    *
-   * @param file the store that this applier writes
    * @param anew whether the rows here are in doubt, so that a snapshot at this very position is of
    *     use, too
    * @return false when this node already stands there or later, so that nothing was done
    */
-  public boolean install(SnapshotTarget file, Snapshot snapshot, boolean anew) {
+  public boolean install(Snapshot snapshot, boolean anew) {
     settleAll();
-    ReplicaState mine = store.state();
+    ReplicaState mine = machine.state();
     boolean renews = anew || mirror.lack().isPresent();
     long needed = fencing.snapshotNeeded().orElse(mine.position() + (renews ? 0 : 1));
     if (snapshot.state().position() < Math.max(needed, state().position())) {
       return false;
     }
     boolean inDoubt = anew || mirror.divergesFrom(snapshot);
-    mirror.install(
-        snapshot,
-        inDoubt,
-        () -> fencing.install(file, snapshot, () -> install(file, snapshot, mine, inDoubt)));
+    mirror.install(snapshot, inDoubt, () -> take(snapshot, inDoubt));
     mirror.prepare();
     return true;
   }
 
-  private void install(SnapshotTarget file, Snapshot snapshot, ReplicaState mine, boolean anew) {
-    ReplicaState theirs = snapshot.state();
-    WriterWindow writers =
-        new WriterWindow(rules.windowKeys(), file.writers(snapshot), theirs.windowStart());
+  private void take(Snapshot snapshot, boolean inDoubt) {
     chunks.breakHolds();
-    migrations.installed(theirs.position());
-    window = null; // whatever comes of it, what is stored counts
-
-    try (InstallTransaction tx = file.install(snapshot)) {
-      new InstallRules(tx, writers, self, rules).install(mine, theirs, anew);
-      tx.commit();
+    try {
+      fencing.install(snapshot, inDoubt);
     } finally {
       echoes.tried(); // the snapshot has those that could not be written
     }
     fencing.installed();
     chunks.dropSettled();
-  }
-
-  /**
-   * Adds what other nodes know of the conflicts up to this node's position and this one does not.
-   */
-  public void learn(List<Conflict> conflicts) {
-    if (conflicts.isEmpty() || !rules.keep(Rule.LEARN_CONFLICTS)) {
-      return;
-    }
-    echoes.look();
-    observer.writing();
-    try (ApplyTransaction tx = store.begin()) {
-      conflicts.forEach(tx::learn);
-      rowRules(tx).finish(); // the transaction has read what is pending now
-      tx.commit();
-    }
-  }
-
-  private boolean retryHeld() {
-    return heldRetry.step((tx, row) -> rowRules(tx).retry(row), tx -> rowRules(tx).finish());
-  }
-
-  /** Asks for a retry of the held rows at the next step; completes when it is done. Thread-safe. */
-  public CompletableFuture<Retried> requestRetry() {
-    return heldRetry.request();
-  }
-
-  private RowRules rowRules(ApplyTransaction tx) {
-    return new RowRules(tx, window(), self, store.state().file(), rules);
-  }
-
-  private Batch transact(
-      List<Plan.Entry> waited,
-      List<Plan.Entry> behind,
-      WriterWindow writers,
-      @Nullable PreparedMigration migration) {
-    Batch batch;
-    boolean keepsAside = store.outlook().keepsAside();
-    boolean onlyEchoes = migration == null && !keepsAside && echoes.needNoKeys(behind, writers);
-    List<OwnPart> read =
-        onlyEchoes && !behind.isEmpty() ? LargeApply.readOwn(behind.get(0), rules) : List.of();
-    try (ApplyTransaction tx =
-        migration != null ? migration.begin() : onlyEchoes ? store.beginEchoes() : store.begin()) {
-      LargeApply large =
-          new LargeApply(
-              migrations, observer, part -> echoes.acceptsPart(part, writers), read, rules);
-      batch =
-          new Batch(
-              tx, new RowRules(tx, writers, self, store.state().file(), rules), writers, large);
-      batch.echoes(waited, keepsAside);
-      fencing.check(tx, behind);
-      behind.forEach(batch::apply);
-      batch.finish();
-      if (migration == null && store.hasPendingRows()) {
-        LaterEntries later = new LaterEntries(planner, migrations, writers, mirror);
-        if (!store.state().writers().mayWrite(self)) {
-          later.addParts(batch, tx);
-        } else if (!behind.isEmpty() && !new Plan(behind).standsAlone()) {
-          later.addPendingWrites(batch, tx, observer);
-        }
-      }
-      if (migration != null) {
-        migration.finish();
-      }
-      tx.commit();
-      freedNanos = tx.freedNanos();
-      heldNanos += freedNanos - tx.lockedNanos();
-    }
-    changeSets.addAndGet(batch.changeSets());
-    rows.addAndGet(batch.rows());
-    batch.log(store.state().position(), waited.size() + behind.size(), heldNanos);
-    return batch;
-  }
-
-  private WriterWindow window() {
-    WriterWindow current = window;
-    ReplicaState state = store.state();
-    // The store's window begins later than this one when it has lost its writers.
-    if (current == null || current.start() < state.windowStart()) {
-      current = new WriterWindow(rules.windowKeys(), store.writers(), state.windowStart());
-      window = current;
-    }
-    return current;
   }
 
   /** For how long the last step held the write lock; waiting for it does not count. */

@@ -1,8 +1,8 @@
 package dev.marmot.node.replication.apply;
 
-import dev.marmot.node.replication.apply.Applier.Observer;
 import dev.marmot.node.replication.apply.Plan.Action;
 import dev.marmot.node.replication.apply.RowidRules.Placed;
+import dev.marmot.node.replication.apply.StateMachine.Observer;
 import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.proto.v1.Fence;
 import dev.marmot.sqlite.ApplyTransaction;
@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * the applier thread.
  */
 final class Batch {
-  private static final Logger log = LoggerFactory.getLogger(Applier.class);
+  private static final Logger log = LoggerFactory.getLogger(Batch.class);
 
   private final ApplyTransaction tx;
   private final RowRules rowRules;

@@ -4,8 +4,6 @@ import dev.marmot.node.replication.apply.Plan.Action;
 import dev.marmot.node.replication.order.Continuations;
 import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.node.replication.order.ProtocolRules.Rule;
-import dev.marmot.sqlite.ApplyTarget;
-import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.RolledBack;
 import dev.marmot.sqlite.Snapshot;
 import dev.marmot.sqlite.SnapshotTarget;
@@ -28,7 +26,7 @@ public final class Fencing {
   private static final long NEVER = Long.MIN_VALUE;
 
   private final int self;
-  private final ApplyTarget store;
+  private final StateMachine machine;
   private final Continuations continuations;
   private final ProtocolRules rules;
 
@@ -44,31 +42,23 @@ public final class Fencing {
   /** A finished rollback. Immutable. */
   public record Rollback(RolledBack commits, long nanos) {}
 
-  /** Ends an apply transaction. */
-  static final class RollbackDue extends RuntimeException {
-    private static final long serialVersionUID = 1L;
-
-    private RollbackDue() {
-      super("unsent commits must be rolled back", null, false, false);
-    }
-  }
-
-  Fencing(int self, ApplyTarget store, Continuations continuations, ProtocolRules rules) {
+  Fencing(int self, StateMachine machine, Continuations continuations, ProtocolRules rules) {
     this.continuations = continuations;
     this.self = self;
-    this.store = store;
+    this.machine = machine;
     this.rules = rules;
   }
 
   /** Whether nothing is applied until a snapshot is installed. */
   public boolean isDue() {
-    return due || store.awaitedSnapshot().isPresent();
+    return due || machine.awaitedSnapshot().isPresent();
   }
 
   /** The earliest position of that snapshot. */
   public OptionalLong snapshotNeeded() {
     return isDue()
-        ? OptionalLong.of(Math.max(store.state().position(), store.awaitedSnapshot().orElse(-1)))
+        ? OptionalLong.of(
+            Math.max(machine.state().position(), machine.awaitedSnapshot().orElse(-1)))
         : OptionalLong.empty();
   }
 
@@ -111,35 +101,21 @@ public final class Fencing {
   /** Call before each step; returns whether it may go on. */
   boolean allowsStep() {
     if (suspect && !isDue()) {
-      try (ApplyTransaction tx = store.begin()) {
-        if (mustBeClean(List.of()) && tx.hasUnsent()) {
-          if (cancelIfOnlyRowids(tx)) {
-            tx.commit();
-          } else {
-            begin();
-          }
-        }
+      if (mustBeClean(List.of()) && machine.hasUnsent()) {
+        begin();
       }
       suspect = false;
     }
     return !isDue();
   }
 
-  /** Call in the transaction, before the entries are applied. */
-  void check(ApplyTransaction tx, List<Plan.Entry> entries) {
-    if (!entries.isEmpty() && mustBeClean(entries) && tx.hasUnsent() && !cancelIfOnlyRowids(tx)) {
-      begin();
-      throw new RollbackDue();
-    }
-  }
-
-  /** Resent rowids are no commits: the next primary sends its own. If false, do not commit. */
-  private static boolean cancelIfOnlyRowids(ApplyTransaction tx) {
-    return tx.cancelRowidResend() && !tx.hasUnsent();
+  /** Whether entries may be applied over unsent commits. */
+  boolean allowsUnsent(List<Plan.Entry> entries) {
+    return entries.isEmpty() || !mustBeClean(entries);
   }
 
   private boolean mustBeClean(List<Plan.Entry> entries) {
-    WriterTerm now = store.state().writers();
+    WriterTerm now = machine.state().writers();
     Optional<WriterTerm> next =
         entries.stream()
             .limit(1)
@@ -147,7 +123,7 @@ public final class Fencing {
             .filter(Action.BeginTerm.class::isInstance)
             .map(action -> ((Action.BeginTerm) action).term())
             .findAny();
-    if (!store.hasPendingRows() || isWaived(next, entries)) {
+    if (isWaived(next, entries)) {
       return false;
     }
     return now.mayWrite(self)
@@ -165,37 +141,28 @@ public final class Fencing {
     return next.get().mayWrite(self);
   }
 
-  private void begin() {
+  /** Unsent commits were found where there must be none. */
+  void begin() {
     due = true;
     generation.incrementAndGet();
     log.atWarn()
-        .addKeyValue("position", store.state().position())
+        .addKeyValue("position", machine.state().position())
         .log("this node may not send its last commits: they will be rolled back");
   }
 
-  /** Runs the installation of a snapshot, after the rollback of the commits that it fences. */
-  void install(SnapshotTarget file, Snapshot snapshot, Runnable install) {
-    boolean kept = store.state().writers().keepsCommits(self, snapshot.state().writers());
+  /** Installs a snapshot, after the rollback of the commits that it fences. */
+  void install(Snapshot snapshot, boolean inDoubt) {
+    boolean kept = machine.state().writers().keepsCommits(self, snapshot.state().writers());
     if (!isDue() && (kept || !rules.keep(Rule.INSTALL_ROLLS_BACK))) {
-      install.run();
+      machine.install(snapshot, inDoubt);
       return;
     }
     due = true;
     generation.incrementAndGet();
-    Runnable rollback =
-        () -> {
-          discard(file, snapshot);
-          install.run();
-        };
-    if (rules.keep(Rule.ROLLBACK_REFUSES_WRITES)) {
-      file.withoutWrites(rollback);
-    } else {
-      rollback.run();
-    }
+    machine.rollBackTo(snapshot, inDoubt, this::report);
   }
 
-  private void discard(SnapshotTarget file, Snapshot snapshot) {
-    RolledBack commits = file.discardUnsent(snapshot, self);
+  private void report(RolledBack commits) {
     if (!commits.isEmpty()) {
       rows.addAndGet(commits.rows());
       last = Optional.of(new Rollback(commits, System.nanoTime()));
@@ -219,7 +186,7 @@ public final class Fencing {
    * @param committed newest index of the order log
    */
   public void waive(SnapshotTarget file, long committed) {
-    if (store.awaitedSnapshot().isPresent()) {
+    if (machine.awaitedSnapshot().isPresent()) {
       throw new IllegalStateException(
           "cannot keep the unsent commits: their rollback has begun, and needs a snapshot; start another node that has a database");
     }

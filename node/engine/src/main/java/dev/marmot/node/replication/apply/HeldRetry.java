@@ -24,7 +24,6 @@ public final class HeldRetry {
   private static final long NO_PASS = -1;
 
   private final ApplyTarget store;
-  private final Runnable writing;
   private final Queue<CompletableFuture<Retried>> requests = new ConcurrentLinkedQueue<>();
   private final List<CompletableFuture<Retried>> served = new ArrayList<>();
   private OptionalLong triedWith = OptionalLong.empty();
@@ -34,12 +33,8 @@ public final class HeldRetry {
   private long held;
   private long heldNanos;
 
-  /**
-   * @param writing called before each transaction begins
-   */
-  public HeldRetry(ApplyTarget store, Runnable writing) {
+  public HeldRetry(ApplyTarget store) {
     this.store = store;
-    this.writing = writing;
   }
 
   /**
@@ -60,11 +55,12 @@ public final class HeldRetry {
   /**
    * Does the next part, in one transaction.
    *
+   * @param writing called before the transaction begins
    * @param attempt tries one row in the transaction; says whether it is settled
    * @param end what must be done in the transaction after the rows
    * @return false when there was nothing to do
    */
-  public boolean step(BiPredicate<ApplyTransaction, Held> attempt, Ending end) {
+  public boolean step(Runnable writing, BiPredicate<ApplyTransaction, Held> attempt, Ending end) {
     if (before == NO_PASS && !begin()) {
       return false;
     }

@@ -1,8 +1,8 @@
 package dev.marmot.node.replication.apply;
 
-import dev.marmot.node.replication.apply.Applier.Observer;
 import dev.marmot.node.replication.apply.Plan.Action;
 import dev.marmot.node.replication.apply.RowidRules.Placed;
+import dev.marmot.node.replication.apply.StateMachine.Observer;
 import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.node.replication.order.ProtocolRules.Rule;

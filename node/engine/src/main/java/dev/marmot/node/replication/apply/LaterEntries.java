@@ -1,5 +1,7 @@
 package dev.marmot.node.replication.apply;
 
+import dev.marmot.node.replication.apply.StateMachine.Following;
+import dev.marmot.node.replication.apply.StateMachine.Observer;
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.Deferrals;
 import java.util.Optional;
@@ -11,8 +13,7 @@ import java.util.function.BooleanSupplier;
  * Adds further entries to an apply transaction after {@link Batch#finish}, one in memory at a time.
  * A schema change or a fence ends the transaction. Confined to the applier thread.
  */
-record LaterEntries(
-    Planner planner, Migrations migrations, WriterWindow writers, MirrorGate mirror) {
+record LaterEntries(Following following, Migrations migrations, WriterWindow writers) {
   private static final long POLL_NANOS = 500_000;
 
   /** Entries. A node that lags by more would keep the lock in vain. */
@@ -23,7 +24,7 @@ record LaterEntries(
    */
   void addParts(Batch batch, ApplyTransaction tx) {
     boolean added = true;
-    while (added && planner.continuations().isBetweenParts(tx::state)) {
+    while (added && following.isBetweenParts(tx::state)) {
       added = addNext(batch, tx);
     }
   }
@@ -32,14 +33,14 @@ record LaterEntries(
    * An application that keeps writing a removed row, or keeps giving it children, always has a
    * pending write that defers its removal. So the write lock stays taken until those are ordered.
    */
-  void addPendingWrites(Batch batch, ApplyTransaction tx, Applier.Observer observer) {
+  void addPendingWrites(Batch batch, ApplyTransaction tx, Observer observer) {
     if (tx.merging().isEmpty()) {
       return;
     }
     Deferrals deferrals = tx.merging().get().deferrals();
     OptionalLong since = deferrals.oldest();
     BooleanSupplier patient =
-        since.isPresent() && planner.lag(tx.state()) <= MAX_LAG
+        since.isPresent() && following.lag(tx.state()) <= MAX_LAG
             ? observer.patienceFor(since.getAsLong())
             : () -> false;
     while (patient.getAsBoolean()
@@ -52,10 +53,7 @@ record LaterEntries(
   }
 
   private boolean addNext(Batch batch, ApplyTransaction tx) {
-    Optional<Plan> next =
-        planner
-            .next(tx.state(), 1)
-            .filter(plan -> !plan.standsAlone() && mirror.reaches(plan.last().index()));
+    Optional<Plan> next = following.next(tx.state());
     next.ifPresent(
         plan -> {
           var unused = migrations.of(plan, writers); // notes the writes

@@ -25,12 +25,12 @@ public record Plan(List<Entry> entries) {
   }
 
   /** What the entries do, in order. */
-  Stream<Action> actions() {
+  public Stream<Action> actions() {
     return entries.stream().flatMap(entry -> entry.actions().stream());
   }
 
   /** Rows of all its change sets. */
-  int rows() {
+  public int rows() {
     return entries.stream().mapToInt(Entry::rows).sum();
   }
 

@@ -72,6 +72,38 @@ public record ProtocolRules(int windowKeys, int pieceBytes, int chunkBytes, Set<
     ALL_CHUNKS,
     /** The numbers of the change log belong to one file. */
     FILE_IDENTITY,
+    /** Logs are purged by a state that survives a power loss. */
+    PURGE_BY_DURABLE_STATE,
+    /** A chunk stays in the log until its change set is settled. */
+    PURGE_SETTLED_ONLY,
+    /** A copy skips a hole only when the position says that nothing of it is needed. */
+    SKIP_ONLY_WHAT_IS_OLD,
+    /**
+     * Or when the donor of the snapshot that is needed first waits until its writes are ordered.
+     */
+    SKIP_AHEAD_FOR_THE_DONOR,
+    /** A node that stands before the floor of an own copy raises no floor. */
+    PURGE_NOT_BEFORE_OWN_FLOOR,
+    /**
+     * A node that stands before the floor of an own copy applies nothing until it has installed.
+     */
+    OWN_FLOOR_HOLDS_BACK,
+    /** The records up to where the pending rows have come back belong to the snapshot. */
+    DONOR_SENDS_THE_TAIL,
+    /** A donor that nobody can stand in for says that nothing is under rows that it cannot send. */
+    WITHDRAW_LARGE_ROWS,
+    /** An install takes over what is applied of each origin, the epochs, and the writers. */
+    INSTALL_WITH_BOOKKEEPING,
+    /** An install deletes the change log rows that the snapshot covers. */
+    INSTALL_TRIMS_CHANGE_LOG,
+    /** The epoch of an origin that left chunks behind is ended. */
+    EXPIRY,
+    /** Nothing is applied behind an entry that cannot be had at the moment. */
+    READ_SAYS_WHICH,
+    /** Bytes that are no entry have no effect, on every node. */
+    PASS_OVER_UNREADABLE,
+    /** A record of an origin that never opened an epoch has no effect. */
+    RECORDS_OF_MEMBERS,
     /** An own change set settles a key only when no newer local write of it exists. */
     SETTLE_BY_MAX_SEQ,
     /** An image that its origin kept a foreign one away from counts as concurrent. */
@@ -110,42 +142,10 @@ public record ProtocolRules(int windowKeys, int pieceBytes, int chunkBytes, Set<
     MAKE_ROOM_FIRST,
     /** An own change set waits in memory only if it changes no row when it is applied. */
     ECHOES_CHANGE_NOTHING,
-    /** Logs are purged by a state that survives a power loss. */
-    PURGE_BY_DURABLE_STATE,
-    /** A chunk stays in the log until its change set is settled. */
-    PURGE_SETTLED_ONLY,
-    /** A copy skips a hole only when the position says that nothing of it is needed. */
-    SKIP_ONLY_WHAT_IS_OLD,
-    /**
-     * Or when the donor of the snapshot that is needed first waits until its writes are ordered.
-     */
-    SKIP_AHEAD_FOR_THE_DONOR,
-    /** A node that stands before the floor of an own copy raises no floor. */
-    PURGE_NOT_BEFORE_OWN_FLOOR,
-    /**
-     * A node that stands before the floor of an own copy applies nothing until it has installed.
-     */
-    OWN_FLOOR_HOLDS_BACK,
-    /** The records up to where the pending rows have come back belong to the snapshot. */
-    DONOR_SENDS_THE_TAIL,
-    /** A donor that nobody can stand in for says that nothing is under rows that it cannot send. */
-    WITHDRAW_LARGE_ROWS,
-    /** An install takes over what is applied of each origin, the epochs, and the writers. */
-    INSTALL_WITH_BOOKKEEPING,
-    /** An install deletes the change log rows that the snapshot covers. */
-    INSTALL_TRIMS_CHANGE_LOG,
     /** An install marks pending keys whose newest foreign image was not seen. */
     INSTALL_SKIPS,
     /** Rows of a snapshot that collide with pending ones are parked. */
     INSTALL_PARKS,
-    /** The epoch of an origin that left chunks behind is ended. */
-    EXPIRY,
-    /** Nothing is applied behind an entry that cannot be had at the moment. */
-    READ_SAYS_WHICH,
-    /** Bytes that are no entry have no effect, on every node. */
-    PASS_OVER_UNREADABLE,
-    /** A record of an origin that never opened an epoch has no effect. */
-    RECORDS_OF_MEMBERS,
     /** A term has an effect only if it follows the present one. */
     TERMS_FOLLOW,
     /** A term ends the epoch of each node that it fences. */
@@ -208,6 +208,11 @@ public record ProtocolRules(int windowKeys, int pieceBytes, int chunkBytes, Set<
     /** Those that the simulation of Raft and its scripts cover; the others need SQLite files. */
     public static Set<Rule> ofLogs() {
       return EnumSet.range(NEW_EPOCH_AT_START, RECORDS_OF_MEMBERS);
+    }
+
+    /** Those by which the state machine decides about rows. */
+    public static Set<Rule> ofRows() {
+      return EnumSet.range(SETTLE_BY_MAX_SEQ, INSTALL_PARKS);
     }
 
     /** Those that matter only where tables have key blocks. */

@@ -8,7 +8,7 @@ import dev.marmot.proto.v1.Epoch;
 import dev.marmot.proto.v1.OrderItem;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.OrderedLogs;
-import dev.marmot.sqlite.ReplicaStore;
+import dev.marmot.sqlite.ChangeSource;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -24,7 +24,7 @@ public final class LogMaintenance {
   private static final long PERIOD_MILLIS = 1_000;
 
   private final OrderedLogs logs;
-  private final ReplicaStore store;
+  private final ChangeSource store;
   private final ChunkIndex chunks;
   private final Skips skips;
   private final Purge purge;
@@ -36,7 +36,7 @@ public final class LogMaintenance {
   public LogMaintenance(
       int self,
       OrderedLogs logs,
-      ReplicaStore store,
+      ChangeSource store,
       ChunkIndex chunks,
       Skips skips,
       Options options) {

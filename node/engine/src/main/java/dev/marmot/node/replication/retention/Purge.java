@@ -7,8 +7,8 @@ import dev.marmot.node.replication.order.ProtocolRules.Rule;
 import dev.marmot.raft.Floor;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.OrderedLogs;
+import dev.marmot.sqlite.ChangeSource;
 import dev.marmot.sqlite.ReplicaState;
-import dev.marmot.sqlite.ReplicaStore;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -19,14 +19,14 @@ import java.util.Map;
  */
 public final class Purge {
   private final OrderedLogs logs;
-  private final ReplicaStore store;
+  private final ChangeSource store;
   private final ChunkIndex chunks;
   private final ProtocolRules rules;
 
   /** What the logs were told: their own floors follow much later. */
   private final Map<LogId, Long> told = new HashMap<>();
 
-  public Purge(OrderedLogs logs, ReplicaStore store, ChunkIndex chunks, ProtocolRules rules) {
+  public Purge(OrderedLogs logs, ChangeSource store, ChunkIndex chunks, ProtocolRules rules) {
     this.logs = logs;
     this.store = store;
     this.chunks = chunks;

@@ -5,7 +5,7 @@ import dev.marmot.node.replication.order.ProtocolRules.Rule;
 import dev.marmot.raft.Floor;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.OrderedLogs;
-import dev.marmot.sqlite.ReplicaStore;
+import dev.marmot.sqlite.ChangeSource;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 public final class Skips {
   private static final Logger logger = LoggerFactory.getLogger(Skips.class);
 
-  private final ReplicaStore store;
+  private final ChangeSource store;
   private final LongPredicate mirror;
   private final ProtocolRules rules;
   private final Map<LogId, Waiting> waiting = new HashMap<>();
@@ -37,14 +37,14 @@ public final class Skips {
 
   private record Waiting(Floor floor, CompletableFuture<Floor> allowed) {}
 
-  public Skips(ReplicaStore store, ProtocolRules rules) {
+  public Skips(ChangeSource store, ProtocolRules rules) {
     this(store, position -> true, rules);
   }
 
   /**
    * @param mirror whether the mirror allows a skip to a floor at this position
    */
-  public Skips(ReplicaStore store, LongPredicate mirror, ProtocolRules rules) {
+  public Skips(ChangeSource store, LongPredicate mirror, ProtocolRules rules) {
     this.mirror = mirror;
     this.store = store;
     this.rules = rules;

@@ -5,7 +5,6 @@ import dev.marmot.sqlite.CapturedChanges;
 import dev.marmot.sqlite.InstallTransaction;
 import dev.marmot.sqlite.PreparedMigration;
 import dev.marmot.sqlite.ReplicaStore;
-import dev.marmot.sqlite.SnapshotTarget;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.util.Optional;
@@ -50,6 +49,8 @@ public final class Interrupted {
   private int left;
   private boolean fails;
   private boolean failsCommit;
+  private boolean strikesInstalls;
+  private Runnable beforeInstall = () -> {};
 
   public Interrupted(Listener listener) {
     this.listener = listener;
@@ -80,9 +81,14 @@ public final class Interrupted {
     return around(ReplicaStore.class, store);
   }
 
-  /** The same for the installation of a snapshot, whose commit can be struck, too. */
-  public SnapshotTarget aroundInstall(SnapshotTarget store) {
-    return around(SnapshotTarget.class, store);
+  /** The commit of a snapshot's installation can be struck, too. */
+  public void strikeInstalls() {
+    strikesInstalls = true;
+  }
+
+  /** Runs just before each snapshot is written. */
+  public void beforeInstall(Runnable task) {
+    beforeInstall = task;
   }
 
   private <T> T around(Class<T> type, T target) {
@@ -100,6 +106,9 @@ public final class Interrupted {
               if (target instanceof ReplicaStore && BEGINNING.contains(method.getName())) {
                 listener.beforeTransaction();
               }
+              if (method.getName().equals("install")) {
+                beforeInstall.run();
+              }
               try {
                 Object result = method.invoke(target, arguments);
                 if (method.getName().equals("sync")) {
@@ -107,8 +116,7 @@ public final class Interrupted {
                 } else if (result instanceof Optional<?> some
                     && some.orElse(null) instanceof CapturedChanges changes) {
                   listener.captured(changes);
-                } else if (result instanceof InstallTransaction tx
-                    && type == SnapshotTarget.class) {
+                } else if (result instanceof InstallTransaction tx && strikesInstalls) {
                   return around(InstallTransaction.class, tx);
                 }
                 pass(writes && !fails && !method.getName().equals("begin"));

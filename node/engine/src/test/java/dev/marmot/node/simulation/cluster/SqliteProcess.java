@@ -11,6 +11,7 @@ import dev.marmot.node.replication.WatchedLogs;
 import dev.marmot.node.replication.apply.Applier;
 import dev.marmot.node.replication.apply.ApplierOptions;
 import dev.marmot.node.replication.apply.MirrorGate.Lack;
+import dev.marmot.node.replication.apply.SqliteStateMachine;
 import dev.marmot.node.replication.order.ChunkIndex;
 import dev.marmot.node.replication.order.EpochCounter;
 import dev.marmot.node.replication.order.Floors;
@@ -59,6 +60,7 @@ final class SqliteProcess implements AutoCloseable {
   private final Interrupted.Listener disk;
   private final ProtocolRules rules;
   private final ReplicaStore watched;
+  private final SqliteStateMachine machine;
   private final ChunkIndex chunks;
   private final OrderedLogs logs;
   private final Origin origin;
@@ -79,6 +81,7 @@ final class SqliteProcess implements AutoCloseable {
     store = SqliteReplicaStore.open(server.file, options(server, mix));
     store.kept().keepWritersAfter(-1);
     interrupted = new Interrupted(server);
+    interrupted.strikeInstalls();
     watched = interrupted.around(store);
     chunks = new ChunkIndex(store::state, rules);
     skips = new Skips(watched, this::allowsSkip, rules);
@@ -96,7 +99,8 @@ final class SqliteProcess implements AutoCloseable {
                 epochs.load(),
                 epochs::hasOpened,
                 epochs::isForeign));
-    applier = new Applier(id, checked, watched, chunks, MAX_ROWS, rules, new Applier.Observer() {});
+    machine = new SqliteStateMachine(id, watched, rules);
+    applier = new Applier(id, checked, machine, chunks, MAX_ROWS, rules, new Applier.Observer() {});
     applier.follow(mirror);
     origin =
         new Origin(
@@ -198,10 +202,11 @@ final class SqliteProcess implements AutoCloseable {
             .kept()
             .lackingConflicts(
                 other.store.kept().conflictHeads(learned.getOrDefault(other, 0L), 1_000));
-    applier.learn(
+    machine.learn(
         lacking.stream()
             .flatMap(it -> other.store.kept().conflict(it.id(), false).stream())
-            .toList());
+            .toList(),
+        new Applier.Observer() {});
     lacking.forEach(head -> learned.put(other, head.id()));
   }
 
@@ -230,7 +235,7 @@ final class SqliteProcess implements AutoCloseable {
       try {
         donation =
             Donation.open(
-                new Donation.Donor(id, position(), logs, store, chunks, MAX_ROWS, rules),
+                new Donation.Donor(position(), logs, machine, chunks, MAX_ROWS, rules),
                 Donation.Purpose.ANOTHER_NODE);
       } catch (SqliteReplicationException e) {
         if (!String.valueOf(e.getMessage()).contains("no mirror has its history")) {
@@ -267,7 +272,7 @@ final class SqliteProcess implements AutoCloseable {
     long position = snapshot.state().position();
     boolean behind = mirror.position().orElse(position) < position;
     try {
-      return applier.install(interrupted.aroundInstall(store), snapshot, false);
+      return applier.install(snapshot, false);
     } finally {
       // The keeper syncs the file before it replaces the mirror, but not through the watched store.
       if (behind && mirror.position().orElse(-1) == position) {

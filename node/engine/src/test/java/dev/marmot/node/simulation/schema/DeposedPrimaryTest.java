@@ -7,9 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.marmot.node.replication.apply.Fencing;
 import dev.marmot.node.replication.order.EntryBuilder;
 import dev.marmot.node.replication.order.ProtocolRules.Rule;
-import dev.marmot.node.simulation.cluster.Interrupted;
 import dev.marmot.sqlite.Conflict;
-import dev.marmot.sqlite.SnapshotTarget;
 import dev.marmot.sqlite.StagedReplica;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import java.nio.file.Path;
@@ -151,21 +149,13 @@ final class DeposedPrimaryTest {
   private List<String> rowsAfterAWriteDuringTheRollback(Set<Rule> leftOut) throws SQLException {
     start(true, leftOut);
     failOver(true);
-    Interrupted racing =
-        new Interrupted(
-            new Interrupted.Listener() {
-              @Override
-              public void synced() {}
-
-              @Override
-              public void beforeTransaction() {
+    node(1)
+        .beforeInstall(
+            () ->
                 assertThatCode(() -> write(1, "UPDATE users SET name='kept' WHERE name='too'"))
-                    .doesNotThrowAnyException();
-              }
-            });
+                    .doesNotThrowAnyException());
     try (StagedReplica staged = node(2).store().stage()) {
-      SnapshotTarget file = racing.aroundInstall(node(1).store());
-      assertThat(node(1).applier().install(file, staged.seal(), false)).isTrue();
+      assertThat(node(1).applier().install(staged.seal(), false)).isTrue();
     }
     write(1, "INSERT INTO users VALUES(10, 'session')");
     work(1, 2);

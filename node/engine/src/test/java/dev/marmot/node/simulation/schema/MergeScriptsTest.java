@@ -232,11 +232,8 @@ final class MergeScriptsTest {
       case "logs" ->
           assertThat(conflicts(List.of(node))).isEqualTo(words[2].substring("=>".length()).strip());
       case "learns" ->
-          node.applier()
-              .learn(
-                  named(cluster, words[2]).conflicts().stream()
-                      .map(LoggedConflict::conflict)
-                      .toList());
+          node.learn(
+              named(cluster, words[2]).conflicts().stream().map(LoggedConflict::conflict).toList());
       case "syncs" -> node.application.synced();
       case "loses" -> cluster.losePower(node.id);
       case "insists" -> node.applyOverdue(() -> cluster.order(node.id));

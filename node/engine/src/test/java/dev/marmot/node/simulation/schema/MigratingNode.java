@@ -12,6 +12,7 @@ import dev.marmot.node.replication.Donation;
 import dev.marmot.node.replication.Epochs;
 import dev.marmot.node.replication.apply.Applier;
 import dev.marmot.node.replication.apply.MirrorGate;
+import dev.marmot.node.replication.apply.SqliteStateMachine;
 import dev.marmot.node.replication.order.ChunkIndex;
 import dev.marmot.node.replication.order.DecidedAhead;
 import dev.marmot.node.replication.order.ProtocolRules;
@@ -26,6 +27,7 @@ import dev.marmot.raft.Floor;
 import dev.marmot.raft.LogId;
 import dev.marmot.sqlite.CaptureLimits;
 import dev.marmot.sqlite.ChecksumMismatchException;
+import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.LoggedConflict;
 import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.OrderedSchema;
@@ -102,6 +104,7 @@ final class MigratingNode implements AutoCloseable {
       Interrupted interrupted,
       ChunkIndex chunks,
       MirrorKeeper mirror,
+      SqliteStateMachine machine,
       Applier applier,
       Origin origin) {}
 
@@ -200,10 +203,9 @@ final class MigratingNode implements AutoCloseable {
     Life now = life();
     return Donation.open(
         new Donation.Donor(
-            id,
             now.applier().state().position(),
             now.copy(),
-            now.store(),
+            new SqliteStateMachine(id, now.store(), rules),
             now.chunks(),
             MAX_ROWS,
             rules),
@@ -218,7 +220,7 @@ final class MigratingNode implements AutoCloseable {
   }
 
   void install(Snapshot snapshot) {
-    guarded(() -> life().applier().install(life().store(), snapshot, false));
+    guarded(() -> life().applier().install(snapshot, false));
   }
 
   /** As {@link #apply}, without looking at the schema. */
@@ -255,7 +257,8 @@ final class MigratingNode implements AutoCloseable {
     ReplicaStore store = interrupted.around(real);
     SharedLogs.Copy copy = logs.new Copy();
     ChunkIndex chunks = new ChunkIndex(store::state, ProtocolRules.ALL);
-    Applier applier = new Applier(id, copy, store, chunks, MAX_ROWS, rules, new Holding());
+    SqliteStateMachine machine = new SqliteStateMachine(id, store, rules);
+    Applier applier = new Applier(id, copy, machine, chunks, MAX_ROWS, rules, new Holding());
     MirrorFiles files = MirrorFiles.of(mirrorDirectory(), "", file, real);
     MirrorKeeper mirror =
         new MirrorKeeper(
@@ -279,7 +282,7 @@ final class MigratingNode implements AutoCloseable {
         new Origin(
             id, copy, sender.around(store), decided, chunks, epochs, sending, rules, () -> {});
 
-    life = new Life(copy, real, interrupted, chunks, mirror, applier, origin);
+    life = new Life(copy, real, interrupted, chunks, mirror, machine, applier, origin);
     store.sync(); // the hooks are durable before anybody relies on them
     origin.open();
   }
@@ -341,6 +344,16 @@ final class MigratingNode implements AutoCloseable {
   /** This call of its store will fail once. */
   void failAt(int call) {
     life().interrupted().failAt(call);
+  }
+
+  /** Adds entries of other nodes' conflict logs. */
+  void learn(List<Conflict> conflicts) {
+    life().machine().learn(conflicts, new Applier.Observer() {});
+  }
+
+  /** Runs just before each snapshot is written into the file. */
+  void beforeInstall(Runnable task) {
+    life().interrupted().beforeInstall(task);
   }
 
   /** Whether the kill or the failure that was to come has come. */
@@ -462,10 +475,7 @@ final class MigratingNode implements AutoCloseable {
     boolean[] done = {false};
     try (StagedReplica staged = donor.life().store().stage()) {
       Path snapshot = ((SqliteSnapshot) staged.seal()).path();
-      guarded(
-          () ->
-              done[0] =
-                  life().applier().install(life().store(), SqliteSnapshot.open(snapshot), false));
+      guarded(() -> done[0] = life().applier().install(SqliteSnapshot.open(snapshot), false));
     }
     return done[0];
   }
