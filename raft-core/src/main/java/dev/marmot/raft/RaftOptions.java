@@ -67,44 +67,10 @@ public record RaftOptions(
         false);
   }
 
-  /** The same with other limits on what logs keep. */
-  public RaftOptions withRetention(Supplier<Retention> other) {
-    return new RaftOptions(
-        cluster,
-        self,
-        members,
-        bindHost,
-        bindPort,
-        directory,
-        shards,
-        handlers,
-        other,
-        join,
-        trust,
-        largeEntries);
-  }
-
-  /** The same, waiting to be added to a running cluster. */
-  public RaftOptions joining() {
-    return new RaftOptions(
-        cluster,
-        self,
-        members,
-        bindHost,
-        bindPort,
-        directory,
-        shards,
-        handlers,
-        retention,
-        true,
-        trust,
-        largeEntries);
-  }
-
-  /** The same, answering one more call. */
-  public RaftOptions answering(Map.Entry<String, PeerHandler> handler) {
+  /** The same with further calls to answer, and another way to recognise nodes. */
+  public RaftOptions serving(Map<String, PeerHandler> more, Trust other) {
     Map<String, PeerHandler> all = new HashMap<>(handlers);
-    all.put(handler.getKey(), handler.getValue());
+    all.putAll(more);
     return new RaftOptions(
         cluster,
         self,
@@ -116,32 +82,8 @@ public record RaftOptions(
         all,
         retention,
         join,
-        trust,
-        largeEntries);
-  }
-
-  /** The same with another way to recognise nodes. */
-  public RaftOptions withTrust(Trust other) {
-    return new RaftOptions(
-        cluster,
-        self,
-        members,
-        bindHost,
-        bindPort,
-        directory,
-        shards,
-        handlers,
-        retention,
-        join,
         other,
         largeEntries);
-  }
-
-  /** The same with or without room for the entries of format 1. */
-  public RaftOptions withLargeEntries(boolean large) {
-    return new RaftOptions(
-        cluster, self, members, bindHost, bindPort, directory, shards, handlers, retention, join,
-        trust, large);
   }
 
   /** Who this node is to the others. */

@@ -101,22 +101,20 @@ final class MemberAssembly {
         RollCall.handlers(config, identity, () -> position() >= 0, hasTakenPart, dealer::history));
     RaftOptions options =
         new RaftOptions(
-                identity.getCluster(),
-                config.self(),
-                start.members(),
-                config.raft().bind().host(),
-                config.raft().bind().port(),
-                directory.raftLogs(),
-                identity.getShards(),
-                handlers)
-            .withRetention(config.retained()::logs)
-            .withLargeEntries(identity.getFromFormatOne())
-            .withTrust(config.security().trust().except(node -> removed.test(node.value())));
+            identity.getCluster(),
+            config.self(),
+            start.members(),
+            config.raft().bind().host(),
+            config.raft().bind().port(),
+            directory.raftLogs(),
+            identity.getShards(),
+            handlers,
+            config.retained()::logs,
+            start.joining(),
+            config.security().trust().except(node -> removed.test(node.value())),
+            identity.getFromFormatOne());
     RaftNode raft =
-        parts.add(
-            registrar.open(
-                start.joining() ? options.joining() : options,
-                all -> RatisNode.open(all, listener, failed)));
+        parts.add(registrar.open(options, all -> RatisNode.open(all, listener, failed)));
     lateRaft.complete(raft);
     return raft;
   }

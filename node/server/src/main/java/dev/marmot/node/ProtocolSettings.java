@@ -23,10 +23,10 @@ record ProtocolSettings(NodeConfig config, Prepared prepared) {
             config.self().value(),
             prepared.store(),
             prepared.epochs(),
-            OriginOptions.DEFAULT
-                .withInlineLimit(config.replication().inlineLimit())
-                .withMostRows(config.replication().maxChangeSetRows())
-                .withWhole(config.replication().whole()),
+            OriginOptions.DEFAULT.with(
+                config.replication().inlineLimit(),
+                config.replication().maxChangeSetRows(),
+                config.replication().whole()),
             ApplierOptions.DEFAULT
                 .withMaxHold(config.replication().maxApply())
                 .withPatience(config.replication().applyWait()));
@@ -43,19 +43,18 @@ record ProtocolSettings(NodeConfig config, Prepared prepared) {
   RaftOptions raft(NodeDirectory directory, Map<String, PeerHandler> handlers) {
     Predicate<NodeId> removed =
         node -> prepared.store().state().minEpochOf(node.value()) == ReplicaState.REMOVED;
-    RaftOptions options =
-        new RaftOptions(
-                prepared.identity().getCluster(),
-                config.self(),
-                prepared.members(),
-                config.raft().bind().host(),
-                config.raft().bind().port(),
-                directory.raftLogs(),
-                prepared.identity().getShards(),
-                handlers)
-            .withRetention(config.retained()::logs)
-            .withLargeEntries(prepared.identity().getFromFormatOne())
-            .withTrust(config.security().trust().except(removed));
-    return prepared.joining() ? options.joining() : options;
+    return new RaftOptions(
+        prepared.identity().getCluster(),
+        config.self(),
+        prepared.members(),
+        config.raft().bind().host(),
+        config.raft().bind().port(),
+        directory.raftLogs(),
+        prepared.identity().getShards(),
+        handlers,
+        config.retained()::logs,
+        prepared.joining(),
+        config.security().trust().except(removed),
+        prepared.identity().getFromFormatOne());
   }
 }

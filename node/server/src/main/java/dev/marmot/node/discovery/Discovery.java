@@ -88,8 +88,10 @@ public final class Discovery {
                     bind.port(),
                     config.raft().directory(),
                     1,
-                    Map.ofEntries(RollCall.ROLL.atOnce(request -> here)))
-                .withTrust(config.security().trust()));
+                    Map.of())
+                .serving(
+                    Map.ofEntries(RollCall.ROLL.atOnce(request -> here)),
+                    config.security().trust()));
     try (doorway) {
       return until(() -> first(self));
     }

@@ -20,6 +20,7 @@ import java.nio.file.Files;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.ScheduledExecutorService;
@@ -76,16 +77,15 @@ public final class Registrar implements AutoCloseable {
             () -> dataBytes.get());
     RaftNode raft =
         opener.apply(
-            options
-                .answering(RegistryQuorum.EXCHANGE.atOnce(registry::merge))
-                .answering(
+            options.serving(
+                Map.ofEntries(
+                    RegistryQuorum.EXCHANGE.atOnce(registry::merge),
                     new RotationSteps(
                             directory, config.self(), config.security().tls().orElseThrow())
-                        .handler(thread))
-                .withTrust(
-                    config.witness()
-                        ? trust
-                        : trust.serving(caller -> serve(caller, directory, issuer))));
+                        .handler(thread)),
+                config.witness()
+                    ? trust
+                    : trust.serving(caller -> serve(caller, directory, issuer))));
     RegistryQuorum opened = new RegistryQuorum(registry, raft);
     quorum = opened;
     JobThread.repeat(

@@ -81,44 +81,25 @@ public record OriginOptions(
         : 0;
   }
 
-  /** The same with another size up to which a change set stays whole. */
-  public OriginOptions withMostRows(int rows) {
-    CaptureLimits other = new CaptureLimits(rows, limits.bytes());
-    return new OriginOptions(
-        window,
-        windowBytes,
-        gatherRows,
-        mostGatherMillis,
-        other,
-        inlineLimit,
-        retryAfter,
-        sendsAhead,
-        whole);
-  }
-
   /** The same with another inline limit. */
   public OriginOptions withInlineLimit(int bytes) {
-    return new OriginOptions(
-        window,
-        windowBytes,
-        gatherRows,
-        mostGatherMillis,
-        limits,
-        bytes,
-        retryAfter,
-        sendsAhead,
-        whole);
+    return with(bytes, limits.rows(), whole);
   }
 
-  /** The same with large transactions that arrive whole, or in parts. */
-  public OriginOptions withWhole(boolean atOnce) {
+  /**
+   * The same with what an operator can set.
+   *
+   * @param mostRows up to which a change set stays whole
+   * @param atOnce whether large transactions arrive whole
+   */
+  public OriginOptions with(int inlineBytes, int mostRows, boolean atOnce) {
     return new OriginOptions(
         window,
         windowBytes,
         gatherRows,
         mostGatherMillis,
-        limits,
-        inlineLimit,
+        new CaptureLimits(mostRows, limits.bytes()),
+        inlineBytes,
         retryAfter,
         sendsAhead,
         atOnce);
