@@ -1,6 +1,5 @@
 package dev.marmot.node.identity;
 
-import com.google.protobuf.InvalidProtocolBufferException;
 import dev.marmot.node.replication.order.EpochCounter;
 import dev.marmot.node.replication.order.EpochHistory;
 import dev.marmot.node.replication.order.StartNumber;
@@ -78,18 +77,8 @@ public final class NodeDirectory implements AutoCloseable {
 
   /** What the directory says about its node; empty when it is new. */
   public synchronized Optional<NodeIdentity> identity() throws IOException {
-    Path file = path.resolve("identity");
-    if (!Files.exists(file)) {
-      return Optional.empty();
-    }
-    try {
-      return Optional.of(NodeIdentity.parseFrom(Files.readAllBytes(file)));
-    } catch (InvalidProtocolBufferException e) {
-      throw new IOException(
-          "cannot read %s: it is damaged (%s); restore it from a backup"
-              .formatted(file, e.getMessage()),
-          e);
-    }
+    return DurableFile.read(
+        path.resolve("identity"), NodeIdentity.parser(), "restore it from a backup");
   }
 
   /** Writes the identity durably. */
@@ -193,18 +182,12 @@ public final class NodeDirectory implements AutoCloseable {
 
   /** What the operator decided about a file that changed; empty when there is nothing to do. */
   public Optional<ResetNote> reset() throws IOException {
-    Path file = path.resolve("reset");
-    if (!Files.exists(file)) {
-      return Optional.empty();
-    }
     try {
-      return Optional.of(Files.readString(file))
-          .filter(text -> !text.isEmpty())
-          .map(ResetNote::parse);
+      return text("reset").filter(text -> !text.isEmpty()).map(ResetNote::parse);
     } catch (IllegalArgumentException e) {
       throw new IOException(
           "cannot read %s: %s; delete it, and run `marmot reset` again"
-              .formatted(file, e.getMessage()),
+              .formatted(path.resolve("reset"), e.getMessage()),
           e);
     }
   }

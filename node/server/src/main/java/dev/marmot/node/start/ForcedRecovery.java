@@ -6,7 +6,6 @@ import dev.marmot.node.config.Address;
 import dev.marmot.node.identity.Identities;
 import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.node.replication.order.Completeness;
-import dev.marmot.proto.v1.MemberAddress;
 import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.Member;
@@ -216,13 +215,7 @@ public final class ForcedRecovery implements AutoCloseable {
     String cluster = directory.recovering().orElseGet(() -> UUID.randomUUID().toString());
     directory.recovering(Optional.of(cluster));
     logs.found(cluster, self, findings.kept());
-    MemberAddress member =
-        MemberAddress.newBuilder()
-            .setNodeId(self.id().value())
-            .setHost(self.host())
-            .setPort(self.port())
-            .build();
-    directory.identity(Identities.alone(identity, cluster, member));
+    directory.identity(Identities.alone(identity, cluster, Identities.address(self)));
     directory.recovering(Optional.empty());
     data.rename(cluster);
     return cluster;
