@@ -90,12 +90,6 @@ public interface ApplyTransaction extends AutoCloseable {
   /** The key of this image is used, by this file or another, so SQLite must not choose it again. */
   default void keyUsed(RowImage image, boolean own) {}
 
-  /** Shows all parked images, one after the other; each may be unparked meanwhile. */
-  void forEachParked(Consumer<Parked> visitor);
-
-  /** Nothing waits under this key any more, whatever the schema makes of the image now. */
-  void unpark(Parked parked);
-
   /** Held images that came before this one, at most so many, the newest first. */
   List<Held> heldBefore(long id, int limit);
 
@@ -181,11 +175,6 @@ public interface ApplyTransaction extends AutoCloseable {
    */
   default void forgetWriters() {}
 
-  /** Whether a declared foreign key leads to the image's table. */
-  default boolean isReferenced(RowImage image) {
-    return false;
-  }
-
   void position(long term, long index);
 
   /** {@link System#nanoTime} of when the write lock was taken; waiting for it came before. */
@@ -201,9 +190,6 @@ public interface ApplyTransaction extends AutoCloseable {
   @Override
   void close();
 
-  /** A parked image and the node that wrote it. */
-  record Parked(RowKey key, RowImage image, int origin) {}
-
   /**
    * An image that this node cannot store, and the node that wrote it.
    *
@@ -216,7 +202,7 @@ public interface ApplyTransaction extends AutoCloseable {
      */
     public static final String WAITING = "it waits for the remaining rows of a transaction";
 
-    /** Reason of a row that is tried again after each change set, since a repair should follow. */
+    /** Reason of a row that is tried again after each change set. */
     public static final String CONTESTED = "another row here has the same value in a UNIQUE column";
 
     public boolean contested() {

@@ -42,4 +42,10 @@ public interface Deferrals {
 
   /** The same for all shadowed rows, also those that are not deferred. */
   List<RowImage> shadowed();
+
+  /** Defers the image of a key that is not pending, and keeps what is stored meanwhile. */
+  default void defer(ReplicaRow row, long position) {
+    shadow(row, Optional.of(row.stored().orElse(row.image().keyOnly())));
+    add(row, position);
+  }
 }

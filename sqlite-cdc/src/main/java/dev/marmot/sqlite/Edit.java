@@ -17,7 +17,7 @@ public record Edit(Kind kind, List<Former> former, List<SqliteValue> newKey) {
 
   /** The order is that of the numbers on the wire. */
   public enum Kind {
-    /** The image replaces whatever is under its key, as in a table that does not merge. */
+    /** The image replaces whatever is under its key, as a primary's rows do. */
     NONE,
     /** A new row, also after a delete. */
     INSERT,

@@ -82,12 +82,11 @@ public interface InstallTransaction extends AutoCloseable {
 
   /**
    * Every row that is not pending becomes what the snapshot has, no more, no less. Rows of the
-   * snapshot that collide with a pending row on a secondary UNIQUE index are parked when {@code
-   * park}; nothing else is parked afterwards. Keys that are not pending are not skipped any more,
-   * and hide nothing. Held rows become the snapshot's. A row of the snapshot that this node cannot
-   * store is held.
+   * snapshot that collide with a pending row on a secondary UNIQUE index are deferred. Keys that
+   * are not pending are not skipped any more, and hide nothing. Held rows become the snapshot's. A
+   * row of the snapshot that this node cannot store is held.
    */
-  void replaceRows(boolean park);
+  void replaceRows();
 
   /** The snapshot's conflict log entries that are not here yet are added. */
   void uniteConflicts();
@@ -153,8 +152,7 @@ public interface InstallTransaction extends AutoCloseable {
    * A pending key.
    *
    * @param keyHash {@link RowImage#keyHash} of the row
-   * @param parked a foreign image of the key is parked here: the local write has not seen it
    * @param hidden what the order log had put under the key is remembered
    */
-  record PendingKey(RowKey key, long keyHash, boolean parked, boolean hidden) {}
+  record PendingKey(RowKey key, long keyHash, boolean hidden) {}
 }

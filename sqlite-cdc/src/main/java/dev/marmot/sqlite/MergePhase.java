@@ -19,6 +19,11 @@ public record MergePhase(long decidedSince, long termSince) {
     return decidedSince >= 0;
   }
 
+  /** Whether a mirror decides, because concurrent writes can still be ordered. */
+  public boolean needsMirror(boolean oneWriter) {
+    return !oneWriter || outlastsTerm();
+  }
+
   public boolean outlastsTerm() {
     return termSince >= 0;
   }

@@ -13,13 +13,9 @@ import java.util.function.LongPredicate;
 public interface MergeTarget {
   boolean keeps(MergeRule rule);
 
-  /** Whether a mirror decides about the rows of a table at this position. */
-  boolean merges(String table);
-
-  /** Whether the policy asks for that, even if there is no mirror. */
-  boolean policyMerges(String table);
-
-  /** Whether tables merge at this position, so that a mirror decides and the file follows it. */
+  /**
+   * Whether several nodes write at this position, so that a mirror decides and the file follows it.
+   */
   boolean usesMirror();
 
   MergePhase phase();
@@ -28,9 +24,6 @@ public interface MergeTarget {
 
   /** Whether the file is a copy: nothing is sent from it. */
   boolean isCopy();
-
-  /** Whether a copy still lacks the ordered row under a key that was pending at its donor. */
-  boolean isLeftOut(ReplicaRow row);
 
   /** Replaces the cluster's policy, unless the text is of an outdated version. */
   void changePolicy(String text);
@@ -53,6 +46,9 @@ public interface MergeTarget {
 
   /** Whether they differ only in their keys and in when they were written, and may count as one. */
   boolean areEqual(RowImage later, RowImage earlier);
+
+  /** Whether the last writer's whole row stays, also against a delete. */
+  boolean overwrites(String table);
 
   /** Whether an update keeps its row against a concurrent delete. */
   boolean keepsUpdatedRows(String table);
@@ -83,18 +79,8 @@ public interface MergeTarget {
   /** Whether a schema change that is not ordered yet may have changed the table's CHECKs. */
   boolean mayCheckDifferently(ReplicaRow row);
 
-  /**
-   * This node's change sets up to a change log row are applied now.
-   *
-   * @param newest change log row that the last of them had seen
-   */
-  void ownApplied(long maxSeq, long newest);
-
-  /**
-   * The stored row of a key without a before-image, less the increments that are not applied yet.
-   * Its other columns have their local values.
-   */
-  Optional<RowImage> withoutIncrements(ReplicaRow row);
+  /** This node's change sets up to a change log row are applied now. */
+  void ownApplied(long maxSeq);
 
   /** The ordered row or tombstone under a pending key; empty if it is not known. */
   Optional<RowImage> ordered(ReplicaRow row);

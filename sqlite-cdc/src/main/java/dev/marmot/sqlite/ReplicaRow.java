@@ -1,7 +1,6 @@
 package dev.marmot.sqlite;
 
 import dev.marmot.sqlite.ApplyTransaction.Held;
-import dev.marmot.sqlite.ApplyTransaction.Parked;
 import dev.marmot.sqlite.ApplyTransaction.WriteResult;
 import java.util.List;
 import java.util.Optional;
@@ -12,9 +11,9 @@ import java.util.OptionalLong;
  * and the key are looked up once, when the transaction gives it out. Belongs to the transaction and
  * its thread.
  *
- * <p>{@link #vacate}, {@link #colliders}, {@link #delete}, {@link #parkedColliders} and {@link
- * #park} throw {@link RowRefusedException} where SQLite refuses them for what the row holds;
- * nothing of that call is done then, and the transaction goes on.
+ * <p>{@link #vacate}, {@link #colliders} and {@link #delete} throw {@link RowRefusedException}
+ * where SQLite refuses them for what the row holds; nothing of that call is done then, and the
+ * transaction goes on.
  */
 public interface ReplicaRow {
   /** What came for the row. */
@@ -28,7 +27,7 @@ public interface ReplicaRow {
   /** The key is no longer pending: the change set that covers it is being applied. */
   void settle();
 
-  /** Marks that a foreign image was kept away from the pending or parked key. */
+  /** Marks that a foreign image was kept away from the pending key. */
   void skip();
 
   void unskip();
@@ -68,12 +67,6 @@ public interface ReplicaRow {
   void delete();
 
   /**
-   * The row is gone because another one took its unique value. Where others may let both stay,
-   * because their files have not got the UNIQUE index yet, it is deleted there, too.
-   */
-  default void displaced() {}
-
-  /**
    * The image is kept away from a pending row. That row takes its values in the columns that this
    * very transaction has added, and is sent again.
    */
@@ -88,15 +81,6 @@ public interface ReplicaRow {
   }
 
   /**
-   * Whether the table has a UNIQUE constraint that the writer of the image did not know.
-   *
-   * @param base position at which the writer's file stood
-   */
-  default boolean predatesConstraint(int origin, long base) {
-    return false;
-  }
-
-  /**
    * Whether a change of this file that is not ordered yet converts values of the table. Other nodes
    * convert the image step by step, which can give other values than the one step here.
    */
@@ -106,19 +90,6 @@ public interface ReplicaRow {
 
   /** Sends what this file has under the key again. It loses against every write it has not seen. */
   default void resend() {}
-
-  /**
-   * The image is not written: what {@link #vacate} removed comes back, and is {@link #resend sent}.
-   */
-  default void reject() {}
-
-  /**
-   * Takes this pending row out of its table if the present transaction has added a UNIQUE
-   * constraint to it. The transaction decides about the row at its end.
-   */
-  default boolean setAside() {
-    return false;
-  }
 
   /**
    * Settles the key if it is pending only because Marmot resends its row, which a foreign write
@@ -155,14 +126,6 @@ public interface ReplicaRow {
         "cannot change a key: this store has no references in keys");
   }
 
-  /**
-   * The stored rows that hold this row's INTEGER PRIMARY KEY by a declared foreign key; none in a
-   * copy.
-   */
-  default List<ReplicaRow> dependents() {
-    return List.of();
-  }
-
   /** Sends what this transaction leaves under the key, as if the application had written it. */
   default void send() {}
 
@@ -174,26 +137,10 @@ public interface ReplicaRow {
     return false;
   }
 
-  // --- Images that wait for a pending local row.
-
-  /** The image that is parked under the key. */
-  Optional<Parked> parked();
-
-  /** Parked images with another key that collide with this one. */
-  List<Parked> parkedColliders();
-
-  /** Keeps the image, which collides with a pending local row; replaces an earlier one. */
-  void park(int origin);
-
-  void unpark();
-
   // --- What the order log has under a pending key.
 
   /** A tombstone when it has no row there; empty when that is not known. */
   Optional<RowImage> hidden();
-
-  /** Hidden images with another key that collide with this one. */
-  List<RowImage> hiddenColliders();
 
   /** The order log puts the image, or tombstone, under the key, which is pending. */
   void hide();

@@ -71,7 +71,7 @@ public record RowImage(
         ANY_ROWID);
   }
 
-  /** An image of a table that does not merge. */
+  /** An image that does not say what was done to its row. */
   public RowImage(
       TableShape shape,
       List<SqliteValue> key,

@@ -20,18 +20,6 @@ public final class RowPatches {
     return patch.content().with(values);
   }
 
-  /** The row with the values that a patch replaces, except in its counters. */
-  public static RowImage withFormerValues(RowImage row, RowImage patch) {
-    if (row.tombstone() || !row.shape().equals(patch.shape())) {
-      return row;
-    }
-    List<SqliteValue> values = new ArrayList<>(row.values());
-    patch.edit().former().stream()
-        .filter(former -> !former.counter())
-        .forEach(former -> values.set(former.column(), former.value()));
-    return row.with(values);
-  }
-
   /** What a row, or a tombstone, becomes. The result has the columns of the edited image. */
   public static RowImage apply(RowImage row, RowImage edited) {
     if (!edited.edit().isPatch()) {

@@ -64,7 +64,7 @@ final class ConcurrentRows {
       if (row.held().filter(Held::waiting).isEmpty()) {
         continue;
       }
-      if (undoing(row).isPresent()) {
+      if (undoing().isPresent()) {
         // The mirror has kept it, so only pending rows of this file can be in its way.
         tx.row(row.held().orElseThrow().image()).hold(change.origin(), Held.CONTESTED);
       } else {
@@ -80,7 +80,7 @@ final class ConcurrentRows {
     restoreAll(
         new Versions(
             ReplicaRow::hidden,
-            row -> row.hidden().or(() -> undoing(row).flatMap(it -> it.ordered(row))),
+            row -> row.hidden().or(() -> undoing().flatMap(it -> it.ordered(row))),
             collider -> false));
     tx.merging().ifPresent(this::rebaseRestored);
   }
@@ -158,7 +158,7 @@ final class ConcurrentRows {
    */
   private void check(ReplicaRow row, Versions versions) {
     Optional<RowImage> invalid =
-        undoing(row).flatMap(it -> row.stored().filter(local -> it.violatesCheck(tx.row(local))));
+        undoing().flatMap(it -> row.stored().filter(local -> it.violatesCheck(tx.row(local))));
     Optional<RowImage> part =
         invalid.flatMap(
             local -> partInFlight(local, versions).or(() -> validPart(local, versions)));
@@ -189,7 +189,7 @@ final class ConcurrentRows {
     boolean deleted =
         !filled.tombstone()
             && authors.filter(RowImage::tombstone).isPresent()
-            && undoing(row).filter(it -> !it.mayInsert(row, false)).isPresent();
+            && undoing().filter(it -> !it.mayInsert(row, false)).isPresent();
     if (!deleted && store(filled, versions.outdated())) {
       migration.filled().put(filled.keyHash(), filled);
       repairs.ifPresent(RowRepairs::sendAgain);
@@ -202,9 +202,9 @@ final class ConcurrentRows {
     }
   }
 
-  /** Empty if the row's table does not merge. */
-  private Optional<MergeTarget> undoing(ReplicaRow row) {
-    return tx.merging().filter(it -> it.merges(row.image().table()));
+  /** Empty where only a primary writes. */
+  private Optional<MergeTarget> undoing() {
+    return tx.merging().filter(MergeTarget::usesMirror);
   }
 
   /** Undoes what the schema refuses of a pending row, and then of pending rows in its way. */
@@ -219,7 +219,7 @@ final class ConcurrentRows {
       Optional<RowImage> part = sent.or(() -> validPart(local.image(), versions));
       Optional<RowImage> kept = part.or(() -> versions.ordered().apply(row));
       for (ReplicaRow collider :
-          kept.filter(it -> undoing(row).isPresent())
+          kept.filter(it -> undoing().isPresent())
               .map(it -> colliders(tx.row(it)))
               .orElse(List.of())) {
         if (collider.pending().isPresent()
@@ -237,7 +237,7 @@ final class ConcurrentRows {
         logUndone(local.image(), part.get());
       } else {
         lost(local.written());
-        undoing(row).ifPresent(target -> baseOn(tx.row(kept.get()), target));
+        undoing().ifPresent(target -> baseOn(tx.row(kept.get()), target));
       }
     }
   }
@@ -248,7 +248,7 @@ final class ConcurrentRows {
    */
   private Optional<RowImage> partInFlight(RowImage local, Versions versions) {
     ReplicaRow row = tx.row(local);
-    MergeTarget target = undoing(row).orElse(null);
+    MergeTarget target = undoing().orElse(null);
     Optional<RowImage> ordered = versions.ordered().apply(row).map(it -> tx.row(it).image());
     if (target == null
         || local.tombstone()
@@ -267,7 +267,7 @@ final class ConcurrentRows {
    */
   private Optional<RowImage> validPart(RowImage local, Versions versions) {
     ReplicaRow row = tx.row(local);
-    MergeTarget target = undoing(row).filter(it -> !it.mayInsert(row, true)).orElse(null);
+    MergeTarget target = undoing().filter(it -> !it.mayInsert(row, true)).orElse(null);
     Optional<RowImage> ordered = versions.ordered().apply(row).filter(it -> !it.tombstone());
     if (target == null || local.tombstone() || ordered.isEmpty()) {
       return Optional.empty();
@@ -358,7 +358,7 @@ final class ConcurrentRows {
   }
 
   private void warnUnlessNew(ReplicaRow row) {
-    undoing(row)
+    undoing()
         .filter(it -> !it.inserts(row, false))
         .ifPresent(it -> it.notUndone(dropped(row.image())));
   }

@@ -88,12 +88,4 @@ public final class ContestedKeys {
     }
     return keys.build().sorted().toArray();
   }
-
-  /** Whether the pending row under the key of an image may get another key. */
-  boolean mayMove(TableWriter table, RowImage image) throws SQLException {
-    return table.schema().numbering() == TableSchema.Numbering.MOVABLE
-        || table.references().anyInKey()
-        || (image.rowid().isPresent()
-            && isChosen(table.schema().name(), image.rowid().getAsLong()));
-  }
 }

@@ -107,13 +107,6 @@ final class LoggedAgain {
     return sends;
   }
 
-  /** It gave way to another; others let both stay if the UNIQUE index is not ordered yet. */
-  void displaced(TableSchema table, List<SqliteValue> key) {
-    if (tracker.strictAlone(table)) {
-      add(table, key);
-    }
-  }
-
   /** Logs their keys as if the application had written them. */
   void log(Connection connection, MergeState merging) throws SQLException {
     for (Row row : sends ? rows : List.<Row>of()) {

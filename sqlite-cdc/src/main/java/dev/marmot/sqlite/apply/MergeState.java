@@ -204,7 +204,7 @@ public final class MergeState {
   /** Between transactions; empty unless a mirror decides. */
   Optional<MergePhase> mirrorPhase() {
     boolean oneWriter = memory.state().writers().hasOneWriter();
-    return Optional.of(committedPhase).filter(it -> committed.needsMirror(options, oneWriter, it));
+    return Optional.of(committedPhase).filter(it -> it.needsMirror(oneWriter));
   }
 
   boolean isActive() {
@@ -352,7 +352,9 @@ public final class MergeState {
 
   void warn(Conflict entry, boolean migrated) {
     boolean renumbered = entry.reason() == Conflict.Reason.RENUMBERED;
-    warnings.put(renumbered + entry.losing().table(), new Warning(entry, migrated));
+    if (!policy.isDisposable(entry.losing().table())) {
+      warnings.put(renumbered + entry.losing().table(), new Warning(entry, migrated));
+    }
   }
 
   /** Of each table, the last entry of either kind since the start. Thread-safe. */

@@ -5,7 +5,6 @@ import dev.marmot.sqlite.ddl.apply.AppliedSchema;
 import dev.marmot.sqlite.ddl.apply.RemovedRows.LocalRow;
 import dev.marmot.sqlite.ddl.model.FileSchema;
 import dev.marmot.sqlite.ddl.model.MigratedTable;
-import dev.marmot.sqlite.ddl.model.UniqueRules;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -19,7 +18,6 @@ import java.util.stream.Collectors;
  * What an apply transaction knows of the schema change that it has made. Confined to that
  * transaction.
  *
- * @param stricter ids of the tables that have gained a UNIQUE constraint
  * @param setAside pending rows that are out of their tables until the transaction decides on them
  * @param filled by key hash, pending rows that have taken the migration's values
  * @param violating by key hash, the rows that the conversion has set aside
@@ -27,7 +25,6 @@ import java.util.stream.Collectors;
  */
 record MigrationState(
     Backfill backfill,
-    Set<Long> stricter,
     List<LocalRow> setAside,
     Map<Long, RowImage> filled,
     Map<Long, RowImage> violating,
@@ -39,7 +36,6 @@ record MigrationState(
     applied.rows().local().forEach(row -> violating.put(row.image().keyHash(), row.image()));
     return new MigrationState(
         new Backfill(before, after),
-        UniqueRules.looser(before, after),
         new ArrayList<>(applied.rows().local()),
         new HashMap<>(),
         violating,

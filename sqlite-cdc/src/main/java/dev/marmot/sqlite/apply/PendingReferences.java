@@ -153,7 +153,7 @@ public final class PendingReferences {
    */
   private void repair(TableWriter table, List<SqliteValue> key) throws SQLException {
     RowKey old = table.rowKey(key);
-    if (side.kept().hidden().get(old).isEmpty() && side.kept().parked().get(old).isEmpty()) {
+    if (side.kept().hidden().get(old).isEmpty()) {
       side.again().resend(table.schema(), key);
     }
   }

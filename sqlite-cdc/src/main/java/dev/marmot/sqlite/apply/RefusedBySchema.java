@@ -15,10 +15,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.LongPredicate;
 
-/**
- * Finds the ordered rows of merging tables that a schema change refuses. Confined to its
- * transaction.
- */
+/** Finds the ordered rows that a schema change refuses. Confined to its transaction. */
 record RefusedBySchema(SqliteTransaction tx, WriteSide side, MigrationState migration) {
   List<RowImage> find(int origin, LongPredicate unseen) throws SQLException {
     MergeTarget target = tx.merging().orElseThrow();
@@ -31,7 +28,7 @@ record RefusedBySchema(SqliteTransaction tx, WriteSide side, MigrationState migr
         });
     Set<Long> checked = migration.tablesWithNewChecks();
     for (TableSchema schema : side.tables().schema().tables().values()) {
-      if (checked.contains(schema.identity()) && target.merges(schema.name())) {
+      if (checked.contains(schema.identity())) {
         TableWriter table = Objects.requireNonNull(side.tables().named(schema.name()));
         try (RowReader reader = new RowReader(side.connection(), schema, side.maxRowBytes());
             Query all = new Query(side.connection(), reader.selectAll())) {
@@ -49,8 +46,6 @@ record RefusedBySchema(SqliteTransaction tx, WriteSide side, MigrationState migr
         }
       }
     }
-    return found.values().stream()
-        .filter(row -> target.merges(row.table()) && target.groups(tx.row(row)).isPresent())
-        .toList();
+    return found.values().stream().filter(row -> target.groups(tx.row(row)).isPresent()).toList();
   }
 }

@@ -6,14 +6,10 @@ import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.bookkeeping.SchemaRule;
-import dev.marmot.sqlite.ddl.apply.RemovedRows.LocalRow;
 import dev.marmot.sqlite.ddl.model.ImageFit;
 import dev.marmot.sqlite.document.DocumentHashes;
-import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
-import java.sql.SQLException;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -47,19 +43,6 @@ record RowRepairs(RowContext in, TableRow row, List<SqliteValue> key) {
       resend();
     } else {
       send();
-    }
-  }
-
-  List<ReplicaRow> dependents() throws SQLException {
-    return in.side().again().sends()
-        ? new ReferencingRows(in)
-            .of(Map.of(Sql.fold(table().name()), List.of(row.image().rowid().orElseThrow())))
-        : List.of();
-  }
-
-  void displaced() {
-    if (keeps(SchemaRule.DISPLACED_ROWS_ARE_DELETED)) {
-      in.side().again().displaced(table(), key);
     }
   }
 
@@ -106,18 +89,6 @@ record RowRepairs(RowContext in, TableRow row, List<SqliteValue> key) {
     return in.side()
         .lastMigration()
         .flatMap(migration -> migration.backfilled(row.image().keyHash(), version));
-  }
-
-  boolean setAside() {
-    Optional<MigrationState> migration =
-        in.side().migration().filter(state -> state.stricter().contains(table().identity()));
-    Optional<RowImage> local = migration.flatMap(state -> local());
-    if (local.isEmpty() || !keeps(SchemaRule.OUTDATED_ROWS_LOSE)) {
-      return false;
-    }
-    migration.orElseThrow().setAside().add(new LocalRow(local.get(), local.get()));
-    row.delete();
-    return true;
   }
 
   /**

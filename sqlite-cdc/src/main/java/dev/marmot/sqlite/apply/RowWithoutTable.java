@@ -1,6 +1,5 @@
 package dev.marmot.sqlite.apply;
 
-import dev.marmot.sqlite.ApplyTransaction.Parked;
 import dev.marmot.sqlite.ApplyTransaction.WriteResult;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.RowImage;
@@ -73,14 +72,4 @@ final class RowWithoutTable extends SqliteRow {
 
   @Override
   public void moveTo(RowImage there, long covered) {}
-
-  @Override
-  public List<Parked> parkedColliders() {
-    return List.of();
-  }
-
-  @Override
-  public List<RowImage> hiddenColliders() {
-    return List.of();
-  }
 }

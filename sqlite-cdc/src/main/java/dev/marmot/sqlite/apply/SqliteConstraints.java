@@ -64,10 +64,7 @@ final class SqliteConstraints implements Constraints {
   }
 
   private List<Reference> references(List<Declared> declared) {
-    MergeState state = in.side().merging();
-    return declared.stream()
-        .filter(it -> state.merges(it.child().name()) && state.merges(it.parent().name()))
-        .<Reference>map(it -> new SqliteReference(tx, in, it))
-        .toList();
+
+    return declared.stream().<Reference>map(it -> new SqliteReference(tx, in, it)).toList();
   }
 }

@@ -35,7 +35,9 @@ record SqliteDeferrals(RowContext in) implements Deferrals {
 
   @Override
   public void remove(ReplicaRow row) {
-    row.unpark();
+    if (mayExist()) {
+      in.open().run("forget a deferred row", () -> in.kept().parked().remove(key(row)));
+    }
   }
 
   @Override

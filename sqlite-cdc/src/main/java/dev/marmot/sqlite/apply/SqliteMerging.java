@@ -55,11 +55,9 @@ final class SqliteMerging implements MergeTarget {
   /** Hashes of the keys under which the mirror, read before the present entry, still has a row. */
   private final Set<Long> vacated = new HashSet<>();
 
-  /** Of the present policy. */
-  private SqliteConstraints constraints;
+  private final SqliteConstraints constraints;
 
   private long covered;
-  private long coveredNewest;
 
   /** Of the present change set. */
   private long capturedMillis;
@@ -88,18 +86,8 @@ final class SqliteMerging implements MergeTarget {
   }
 
   @Override
-  public boolean merges(String table) {
-    return usesMirror() && state.merges(table);
-  }
-
-  @Override
-  public boolean policyMerges(String table) {
-    return state.merges(table);
-  }
-
-  @Override
   public boolean usesMirror() {
-    return state.policy().needsMirror(in.side().options(), tx.hasOneWriter(), state.phase());
+    return state.phase().needsMirror(tx.hasOneWriter());
   }
 
   @Override
@@ -118,11 +106,6 @@ final class SqliteMerging implements MergeTarget {
   }
 
   @Override
-  public boolean isLeftOut(ReplicaRow row) {
-    return state.leftOut().contains(row.image().keyHash());
-  }
-
-  @Override
   public void changePolicy(String text) {
     MergePolicy next;
     try {
@@ -133,7 +116,6 @@ final class SqliteMerging implements MergeTarget {
     }
     if (next.version() == state.policy().version() + 1) {
       in.open().run("save the merge policy", () -> state.changePolicy(next));
-      constraints = new SqliteConstraints(tx, in);
     }
   }
 
@@ -189,8 +171,13 @@ final class SqliteMerging implements MergeTarget {
   }
 
   @Override
+  public boolean overwrites(String table) {
+    return !state.merges(table);
+  }
+
+  @Override
   public boolean keepsUpdatedRows(String table) {
-    return state.policy().says(PolicyRule.Kind.KEEP, table);
+    return !overwrites(table) && state.policy().says(PolicyRule.Kind.KEEP, table);
   }
 
   @Override
@@ -200,7 +187,8 @@ final class SqliteMerging implements MergeTarget {
 
   @Override
   public boolean upserts(String table) {
-    return state.policy().says(PolicyRule.Kind.UPSERT, table)
+    return !overwrites(table)
+        && state.policy().says(PolicyRule.Kind.UPSERT, table)
         && state.policy().says(PolicyRule.Kind.COUNTER, table)
         && !state.policy().keepsDistinct(table);
   }
@@ -285,18 +273,9 @@ final class SqliteMerging implements MergeTarget {
   }
 
   @Override
-  public void ownApplied(long maxSeq, long newest) {
+  public void ownApplied(long maxSeq) {
     covered = Math.max(covered, maxSeq);
     state.ownApplied(covered);
-    coveredNewest = Math.max(coveredNewest, newest);
-  }
-
-  @Override
-  public Optional<RowImage> withoutIncrements(ReplicaRow row) {
-    return row.stored()
-        .filter(it -> it.values().size() == it.shape().columns().size() && !hasLostLocalWrites(row))
-        .filter(it -> !in.side().again().isPending(key(row)))
-        .flatMap(it -> recall(row, rows -> rows.withoutIncrements(it, covered, coveredNewest)));
   }
 
   private RowKey key(ReplicaRow row) {
@@ -333,8 +312,7 @@ final class SqliteMerging implements MergeTarget {
 
   /** Whether the application found no row. A rejected one can leave an older version there. */
   private boolean isKeptOut(ReplicaRow row) {
-    return row.parked().isPresent()
-        || (row.held().filter(Held::contested).isPresent() && inserts(row, false));
+    return row.held().filter(Held::contested).isPresent() && inserts(row, false);
   }
 
   @Override
@@ -386,7 +364,6 @@ final class SqliteMerging implements MergeTarget {
   @Override
   public boolean isUntouched(ReplicaRow row) {
     return !in.open().get(READ, () -> in.kept().skipped().contains(key(row)))
-        && row.parked().isEmpty()
         && row.held().isEmpty();
   }
 

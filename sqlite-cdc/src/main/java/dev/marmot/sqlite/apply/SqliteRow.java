@@ -1,7 +1,6 @@
 package dev.marmot.sqlite.apply;
 
 import dev.marmot.sqlite.ApplyTransaction.Held;
-import dev.marmot.sqlite.ApplyTransaction.Parked;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
@@ -44,31 +43,12 @@ abstract sealed class SqliteRow implements ReplicaRow permits TableRow, RowWitho
   }
 
   @Override
-  public final Optional<Parked> parked() {
-    return in.kept().parked().any()
-        ? open.get("read deferred rows", () -> in.kept().parked().get(key))
-        : Optional.empty();
-  }
-
-  @Override
-  public void park(int origin) {
-    open.judge("park a row", () -> in.kept().parked().add(key, image, origin));
-  }
-
-  @Override
-  public final void unpark() {
-    if (in.kept().parked().any()) {
-      open.run("unpark a row", () -> in.kept().parked().remove(key));
-    }
-  }
-
-  @Override
   public final Optional<RowImage> hidden() {
     return open.get("read shadowed rows", () -> in.kept().hidden().get(key));
   }
 
   @Override
-  public void hide() {
+  public final void hide() {
     open.run("remember a shadowed row", () -> in.kept().hidden().add(key, image));
   }
 

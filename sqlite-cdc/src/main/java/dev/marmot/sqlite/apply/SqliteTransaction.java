@@ -3,7 +3,6 @@ package dev.marmot.sqlite.apply;
 import dev.marmot.proto.v1.KeyState;
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.ApplyTransaction.Held;
-import dev.marmot.sqlite.ApplyTransaction.Parked;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.KeyReference;
@@ -65,8 +64,7 @@ public final class SqliteTransaction implements ApplyTransaction {
     this.publish = publish;
     this.next = new NextState(before);
     this.open = new OpenTransaction(side);
-    this.rows =
-        new RowContext(open, side, new RowsRead(), new Vacated(), new HashMap<>(), new HashMap<>());
+    this.rows = new RowContext(open, side, new RowsRead(), new Vacated());
     this.merging = new SqliteMerging(this, rows, before.newestOwnSeq());
   }
 
@@ -212,13 +210,6 @@ public final class SqliteTransaction implements ApplyTransaction {
   }
 
   @Override
-  public boolean isReferenced(RowImage image) {
-    return side.tables().schema().tables().values().stream()
-        .flatMap(table -> table.references().stream())
-        .anyMatch(reference -> Sql.fold(reference.table()).equals(Sql.fold(image.table())));
-  }
-
-  @Override
   public Optional<RowMove> moveOf(int origin, String table, long key) {
     return open.get("read which rows moved", () -> side.kept().moved().get(origin, table, key));
   }
@@ -251,19 +242,6 @@ public final class SqliteTransaction implements ApplyTransaction {
   @Override
   public void forgetMoves(int origin, long position) {
     open.run("forget which rows moved", () -> side.kept().moved().forget(origin, position));
-  }
-
-  @Override
-  public void forEachParked(Consumer<Parked> visitor) {
-    for (RowKey key : open.get("read deferred rows", side.kept().parked()::keys)) {
-      visitor.accept(
-          open.get("read deferred rows", () -> side.kept().parked().get(key)).orElseThrow());
-    }
-  }
-
-  @Override
-  public void unpark(Parked parked) {
-    open.run("unpark a row", () -> side.kept().parked().remove(parked.key()));
   }
 
   @Override

@@ -1,16 +1,13 @@
 package dev.marmot.sqlite.apply;
 
 import dev.marmot.sqlite.ApplyTransaction.Held;
-import dev.marmot.sqlite.ApplyTransaction.Parked;
 import dev.marmot.sqlite.ApplyTransaction.WriteResult;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.SqliteValue;
-import dev.marmot.sqlite.bookkeeping.SchemaRule;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.ddl.model.ImageFit;
-import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema.KeyKind;
 import dev.marmot.sqlite.table.RowReader.StoredRow;
 import java.sql.SQLException;
@@ -238,11 +235,6 @@ final class TableRow extends SqliteRow {
   }
 
   @Override
-  public void displaced() {
-    repairs().ifPresent(RowRepairs::displaced);
-  }
-
-  @Override
   public void backfill() {
     repairs().ifPresent(RowRepairs::backfill);
   }
@@ -253,13 +245,6 @@ final class TableRow extends SqliteRow {
   }
 
   @Override
-  public boolean predatesConstraint(int origin, long base) {
-    return in.side().again().sends()
-        && in.side().options().keeps(SchemaRule.OUTDATED_ROWS_LOSE)
-        && in.side().tracker().hasConstraintAfter(table.schema(), origin, base);
-  }
-
-  @Override
   public boolean isConvertedAhead() {
     return in.side().tracker().convertsAlone(table.schema());
   }
@@ -267,17 +252,6 @@ final class TableRow extends SqliteRow {
   @Override
   public void resend() {
     repairs().ifPresent(RowRepairs::resend);
-  }
-
-  @Override
-  public void reject() {
-    putBack();
-    resend();
-  }
-
-  @Override
-  public boolean setAside() {
-    return repairs().map(RowRepairs::setAside).orElse(false);
   }
 
   @Override
@@ -336,13 +310,6 @@ final class TableRow extends SqliteRow {
   }
 
   @Override
-  public List<ReplicaRow> dependents() {
-    return repairs()
-        .map(it -> open.get("read the rows that reference a row", it::dependents))
-        .orElse(List.of());
-  }
-
-  @Override
   public void send() {
     repairs().ifPresent(RowRepairs::send);
   }
@@ -354,44 +321,6 @@ final class TableRow extends SqliteRow {
         && open.get(
             "read the change log",
             () -> in.side().contested().anyIn(image(), table.references().in(image().shape())));
-  }
-
-  @Override
-  public void park(int origin) {
-    super.park(origin);
-    HiddenValues known = in.parkedValues().get(table.schema().name());
-    if (known != null) {
-      known.add(new RowKey(Sql.fold(key().table()), key().canonical()), image());
-    }
-  }
-
-  @Override
-  public List<Parked> parkedColliders() {
-    return image().tombstone() || !hasUniqueIndexes() || !in.kept().parked().any()
-        ? List.of()
-        : open.judge("compare with deferred rows", new KeptColliders(in, this)::parked);
-  }
-
-  @Override
-  public List<RowImage> hiddenColliders() {
-    if (image().tombstone() || !hasUniqueIndexes()) {
-      return List.of();
-    }
-    return open.get("compare with shadowed rows", new KeptColliders(in, this)::hidden);
-  }
-
-  @Override
-  public void hide() {
-    if (hasUniqueIndexes()
-        && open.get("count shadowed rows", new KeptColliders(in, this)::areTooMany)) {
-      unhide(); // not known is always right: the others tell what they know
-    } else {
-      super.hide();
-      HiddenValues known = in.hiddenValues().get(key().table());
-      if (known != null) {
-        known.add(new RowKey(Sql.fold(key().table()), key().canonical()), image());
-      }
-    }
   }
 
   @Override

@@ -18,7 +18,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
@@ -95,42 +94,6 @@ public final class UniqueColumns implements AutoCloseable {
         probe.colliders(values.get()).forEach(row -> visitor.accept(row, probe.places()));
       }
     }
-  }
-
-  /** Whether two images of the table exclude each other. */
-  boolean collide(RowImage one, RowImage other) throws SQLException {
-    for (UniqueProbe probe : probes) {
-      Optional<List<SqliteValue>> a = indexed(one, probe);
-      Optional<List<SqliteValue>> b = indexed(other, probe);
-      if (a.isPresent()
-          && b.isPresent()
-          && !probe.differ(a.get(), b.get())
-          && probe.collide(a.get(), b.get())) {
-        return true;
-      }
-    }
-    return false;
-  }
-
-  /**
-   * For each index a value that rows which exclude each other have both, to the bit if it is of one
-   * class; empty when there is none for some index.
-   */
-  Optional<List<SqliteValue>> deciding(RowImage image) {
-    if (image.tombstone()) {
-      return Optional.of(List.of());
-    }
-    ShapeMapping mapping = mappings.of(image.shape());
-    List<SqliteValue> values = new ArrayList<>();
-    for (UniqueProbe probe : probes) {
-      OptionalInt column = probe.decidingColumn();
-      SqliteValue value = column.isEmpty() ? null : mapping.column(image, column.getAsInt());
-      if (value == null) {
-        return Optional.empty();
-      }
-      values.add(value);
-    }
-    return Optional.of(values);
   }
 
   /** The image's values of the columns of an index; what it lacks is taken from its stored row. */

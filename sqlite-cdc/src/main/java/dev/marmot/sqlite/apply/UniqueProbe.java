@@ -17,8 +17,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
-import java.util.stream.IntStream;
 
 /**
  * Finds what collides with a row on one secondary UNIQUE index. Confined to the thread of its
@@ -34,9 +32,8 @@ final class UniqueProbe implements AutoCloseable {
   private final Map<String, Affinity> affinities;
   private final RowReader reader;
   private final CastQuery stored;
-  private final CastQuery pair;
+
   private final List<Place> places;
-  private final int[] compared;
 
   UniqueProbe(
       Connection connection,
@@ -49,22 +46,12 @@ final class UniqueProbe implements AutoCloseable {
     this.affinities = affinities;
     this.reader = reader;
     this.stored = new CastQuery(connection, this::storedSql);
-    this.pair = new CastQuery(connection, this::pairSql);
+
     List<String> key = RowReader.keyNames(table);
     this.places =
         index.columns().stream()
             .map(name -> new Place(position(key, name), position(table.columns(), name)))
             .toList();
-    this.compared = compared();
-  }
-
-  /** Places of the columns whose bytes alone decide. */
-  private int[] compared() {
-    return index.terms().stream()
-        .filter(term -> !term.expression() && term.collation().equalsIgnoreCase("BINARY"))
-        .mapToInt(term -> position(index.columns(), term.sql()))
-        .filter(column -> column >= 0)
-        .toArray();
   }
 
   private static int position(List<String> names, String name) {
@@ -81,14 +68,6 @@ final class UniqueProbe implements AutoCloseable {
     return places;
   }
 
-  /** A column outside the key whose bytes alone decide. */
-  OptionalInt decidingColumn() {
-    return IntStream.of(compared)
-        .map(column -> places.get(column).column())
-        .filter(column -> column >= 0)
-        .findFirst();
-  }
-
   /** Stored rows that have the given values of the index's columns. */
   List<StoredRow> colliders(List<SqliteValue> columns) throws SQLException {
     List<StoredRow> found = new ArrayList<>();
@@ -96,62 +75,20 @@ final class UniqueProbe implements AutoCloseable {
     return found;
   }
 
-  /** Whether two rows surely do not exclude each other: asks no SQL, and often does not know. */
-  boolean differ(List<SqliteValue> one, List<SqliteValue> other) {
-    for (int column : compared) {
-      SqliteValue a = one.get(column);
-      SqliteValue b = other.get(column);
-      boolean sameClass = a.getClass() == b.getClass() && !(a instanceof SqliteValue.Real);
-      if (sameClass && !a.equals(b)) {
-        return true;
-      }
-    }
-    return false;
-  }
-
-  /** Whether two rows, each given as values of the index's columns, exclude each other. */
-  boolean collide(List<SqliteValue> one, List<SqliteValue> other) throws SQLException {
-    List<SqliteValue> both = new ArrayList<>(one);
-    both.addAll(other);
-    return pair.bind(both).number(0) != 0;
-  }
-
   private String storedSql(Parameters parameters) {
     StringBuilder sql = new StringBuilder(reader.selectAll()).append(" WHERE ");
     List<String> terms = new ArrayList<>();
     for (Term term : index.terms()) {
-      terms.add(stored(term) + " = " + given(term, parameters, 0));
+      terms.add(stored(term) + " = " + given(term, parameters));
     }
     index
         .where()
         .ifPresent(
             where -> {
               terms.add("(" + where + ")");
-              terms.add(evaluate(where, Optional.empty(), parameters, 0));
+              terms.add(evaluate(where, Optional.empty(), parameters));
             });
     return sql.append(String.join(" AND ", terms)).toString();
-  }
-
-  private String pairSql(Parameters parameters) {
-    int offset = index.columns().size();
-    List<String> terms = new ArrayList<>();
-    for (Term term : index.terms()) {
-      terms.add(
-          "("
-              + given(term, parameters, 0)
-              + ") COLLATE "
-              + Sql.quote(term.collation())
-              + " = "
-              + given(term, parameters, offset));
-    }
-    index
-        .where()
-        .ifPresent(
-            where -> {
-              terms.add(evaluate(where, Optional.empty(), parameters, 0));
-              terms.add(evaluate(where, Optional.empty(), parameters, offset));
-            });
-    return "SELECT " + String.join(" AND ", terms);
   }
 
   private static String stored(Term term) {
@@ -159,13 +96,13 @@ final class UniqueProbe implements AutoCloseable {
     return text + " COLLATE " + Sql.quote(term.collation());
   }
 
-  private String given(Term term, Parameters parameters, int offset) {
+  private String given(Term term, Parameters parameters) {
     if (term.expression()) {
-      return evaluate(term.sql(), index.where(), parameters, offset);
+      return evaluate(term.sql(), index.where(), parameters);
     }
     return index.computed().stream().anyMatch(c -> c.name().equals(term.sql()))
-        ? evaluate(Sql.quote(term.sql()), index.where(), parameters, offset)
-        : parameters.at(offset + 1 + columnIndex(term.sql()));
+        ? evaluate(Sql.quote(term.sql()), index.where(), parameters)
+        : parameters.at(1 + columnIndex(term.sql()));
   }
 
   private int columnIndex(String name) {
@@ -183,13 +120,12 @@ final class UniqueProbe implements AutoCloseable {
    *
    * @param where the expression may fail for rows that do not meet this; it is NULL for them
    */
-  private String evaluate(
-      String expression, Optional<String> where, Parameters parameters, int offset) {
+  private String evaluate(String expression, Optional<String> where, Parameters parameters) {
     List<String> columns = new ArrayList<>();
     for (int i = 0; i < index.columns().size(); i++) {
       String name = index.columns().get(i);
       Affinity affinity = affinities.getOrDefault(Sql.fold(name), Affinity.NUMERIC);
-      int parameter = offset + i + 1;
+      int parameter = i + 1;
       columns.add(affinity.wrap(parameters, parameter) + " AS " + Sql.quote(name));
     }
     String bearsName = ") AS " + Sql.quote(table.name());
@@ -211,7 +147,6 @@ final class UniqueProbe implements AutoCloseable {
   @Override
   public void close() throws SQLException {
     stored.close();
-    pair.close();
   }
 
   /** Where a row has a column: in its key, among its other columns, or (-1, -1) computed. */

@@ -4,7 +4,6 @@ import dev.marmot.sqlite.codec.SchemaCodec;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.ddl.model.FileSchema;
 import dev.marmot.sqlite.ddl.model.IdentifiedTables;
-import dev.marmot.sqlite.ddl.model.UniqueRules;
 import dev.marmot.sqlite.ddl.state.NewestConstraints;
 import dev.marmot.sqlite.ddl.state.SchemaMemory;
 import dev.marmot.sqlite.schema.DatabaseSchema;
@@ -33,11 +32,11 @@ final class KnownIdentities implements AutoCloseable {
   private final Query content;
   private final Connection connection;
   private long known = UNKNOWN;
-  private NewestConstraints constraints = NewestConstraints.NONE;
+
   private NewestConstraints declarations = NewestConstraints.NONE;
   private @Nullable FileSchema schema;
   private FileSchema ordered = FileSchema.EMPTY;
-  private Set<Long> strictAlone = Set.of();
+
   private Set<Long> alteredAlone = Set.of();
   private Set<Long> convertedAlone = Set.of();
 
@@ -74,11 +73,11 @@ final class KnownIdentities implements AutoCloseable {
               schema = file;
               boolean same = Arrays.equals(row.bytes(1), row.bytes(2));
               ordered = same ? file : SchemaCodec.decode(row.bytes(2));
-              strictAlone = same ? Set.of() : UniqueRules.looser(ordered, file);
+
               alteredAlone = same ? Set.of() : file.alteredSince(ordered);
             });
-    constraints = NewestConstraints.read(connection, NewestConstraints.Kind.UNIQUE);
-    declarations = NewestConstraints.read(connection, NewestConstraints.Kind.DECLARATION);
+
+    declarations = NewestConstraints.read(connection);
     convertedAlone =
         schema == null || ordered.equals(schema)
             ? Set.of()
@@ -97,11 +96,6 @@ final class KnownIdentities implements AutoCloseable {
     return ordered;
   }
 
-  /** Ids of the tables in which only this file refuses to have a value twice, so far. */
-  Set<Long> strictAlone() {
-    return strictAlone;
-  }
-
   /** Ids of the tables in which changes that are not ordered yet convert values. */
   Set<Long> convertedAlone() {
     return convertedAlone;
@@ -110,10 +104,6 @@ final class KnownIdentities implements AutoCloseable {
   /** Whether the table has a declaration that an origin at this position did not know. */
   boolean isAlteredAfter(long table, int origin, long position) {
     return alteredAlone.contains(table) || declarations.isAfter(table, origin, position);
-  }
-
-  NewestConstraints constraints() {
-    return constraints;
   }
 
   @Override

@@ -39,16 +39,12 @@ public enum SchemaRule {
   IDENTITIES_DECIDE,
   /** An image whose table or column is gone, if only here so far, goes to the conflict log. */
   DROPPED_IMAGES_ARE_KEPT,
-  /** A row that gives way to a UNIQUE rule which only this file has is deleted everywhere. */
-  DISPLACED_ROWS_ARE_DELETED,
+
   /** Pending rows take what a migration wrote into its new columns. */
   BACKFILLS_SURVIVE,
   /** A row that the author had seen and that the new schema refuses waits for the author's rows. */
   SEEN_ROWS_WAIT,
-  /**
-   * Of two rows that a new UNIQUE constraint excludes, the one written without knowing it loses.
-   */
-  OUTDATED_ROWS_LOSE,
+
   /** A row that is only resent loses against a write that it has not seen. */
   RESENT_ROWS_LOSE,
   /** Rows written concurrently go over to a table that got another primary key. */

@@ -124,21 +124,6 @@ public final class SchemaTracker<T extends AutoCloseable> implements AutoCloseab
     return identities.map(KnownIdentities::ordered).orElse(FileSchema.EMPTY);
   }
 
-  /**
-   * Whether rows of the table must meet a UNIQUE rule here that the order log has not brought to
-   * the others yet.
-   */
-  public boolean strictAlone(TableSchema table) {
-    return identities.isPresent() && identities.get().strictAlone().contains(table.identity());
-  }
-
-  /** Whether the table has a UNIQUE rule that an origin at this position did not know. */
-  public boolean hasConstraintAfter(TableSchema table, int origin, long position) {
-    return strictAlone(table)
-        || (identities.isPresent()
-            && identities.get().constraints().isAfter(table.identity(), origin, position));
-  }
-
   /** The same for its declaration. */
   public boolean isAlteredAfter(TableSchema table, int origin, long position) {
     return identities.isPresent()

@@ -281,7 +281,7 @@ public final class Reading implements AutoCloseable {
     }
   }
 
-  /** Every row that the order log put into the table, parked ones included. */
+  /** Every row that the order log put into the table, waiting ones included. */
   private void each(TableSchema table, BiConsumer<RowImage, HashValue128> visitor)
       throws SQLException {
     CanonicalKey keys = keys(table);
@@ -328,7 +328,7 @@ public final class Reading implements AutoCloseable {
                     table.shape(), image.key(), image.values(), false, false, image.keyHash()));
           }
         };
-    ParkedRows.forEach(connection, table.name(), fitting);
+
     HeldRows.forEachWaiting(connection, table.name(), fitting);
   }
 

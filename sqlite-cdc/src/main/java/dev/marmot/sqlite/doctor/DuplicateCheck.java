@@ -27,7 +27,7 @@ record DuplicateCheck(
                     it.to().stream()
                         .noneMatch(table.columns().stream().map(Sql::fold).toList()::contains))
             .toList();
-    if (table.uniqueIndexes().isEmpty() || children.isEmpty() || !policy.merges(table.name())) {
+    if (table.uniqueIndexes().isEmpty() || children.isEmpty()) {
       return;
     }
     String race =
@@ -62,7 +62,7 @@ record DuplicateCheck(
   }
 
   private String fate(ForeignKey child) {
-    if (policy.says(PolicyRule.Kind.REPORT, child.child()) || !policy.merges(child.child())) {
+    if (policy.says(PolicyRule.Kind.REPORT, child.child())) {
       return "stay as orphans";
     } else if (child.onDelete().equals("SET DEFAULT")) {
       return "get their default parent";

@@ -79,10 +79,10 @@ final class PendingRows implements AutoCloseable {
               TableWriter table = side.tables().withId(id);
               if (table != null) {
                 RowKey key = new RowKey(table.schema().name(), canonical);
-                boolean parked = side.kept().parked().get(key).isPresent();
+
                 boolean hidden = side.kept().hidden().get(key).isPresent();
                 long hash = table.keys().keyHash(canonical);
-                visitor.accept(new PendingKey(key, hash, parked, hidden));
+                visitor.accept(new PendingKey(key, hash, hidden));
               }
             });
   }
@@ -112,7 +112,7 @@ final class PendingRows implements AutoCloseable {
       TableSchema schema = differences.snapshotTable(left.table());
       if (schema == null
           || transaction.row(left).stored().isPresent()
-          || transaction.row(left).parked().isPresent()) {
+          || side.kept().parked().isDeferred(transaction.key(left))) {
         continue;
       }
       try (RowReader reader = new RowReader(differences.reading(), schema, side.maxRowBytes())) {
@@ -126,9 +126,13 @@ final class PendingRows implements AutoCloseable {
     }
   }
 
-  private static void store(ReplicaRow row) {
+  private void defer(ReplicaRow row) {
+    transaction.merging().orElseThrow().deferrals().defer(row, transaction.state().position() + 1);
+  }
+
+  private void store(ReplicaRow row) {
     if (!row.colliders().isEmpty()) {
-      row.park(0);
+      defer(row);
     } else if (row.write() instanceof ApplyTransaction.WriteResult.Refused refused) {
       row.hold(0, refused.reason());
     }
@@ -158,7 +162,7 @@ final class PendingRows implements AutoCloseable {
                       ? reader.find(row.values(1, key.size()))
                       : null;
               if (child != null) {
-                keepOut(child, difference, table, true);
+                keepOut(child, difference, table);
               }
             });
       }
@@ -309,11 +313,9 @@ final class PendingRows implements AutoCloseable {
         name -> new RowReader(differences.reading(), inSnapshot, side.maxRowBytes()));
   }
 
-  /** Nothing is parked any more, and what is not pending is not skipped and hides nothing. */
+  /** What is not pending is not skipped and hides nothing. */
   void forgetOthers() throws SQLException {
-    for (RowKey key : side.kept().parked().keys()) {
-      side.kept().parked().remove(key);
-    }
+
     side.kept()
         .hidden()
         .forEach(
@@ -336,10 +338,8 @@ final class PendingRows implements AutoCloseable {
   /**
    * Takes the pending rows out of what is to be done with a table, and the snapshot's rows that
    * collide with them.
-   *
-   * @param park whether the latter are parked
    */
-  void keepOut(TableDifference difference, TableWriter table, boolean park) throws SQLException {
+  void keepOut(TableDifference difference, TableWriter table) throws SQLException {
     forEachKey(table, difference::forget);
     for (List<SqliteValue> key : kept.getOrDefault(table.schema().name(), Map.of()).values()) {
       difference.forget(key);
@@ -355,7 +355,7 @@ final class PendingRows implements AutoCloseable {
             StoredRow row = mine.find(key);
             if (row != null) {
               for (StoredRow collider : SnapshotRows.colliders(theirs, table.image(row, 0))) {
-                keepOut(collider, difference, table, park);
+                keepOut(collider, difference, table);
               }
             }
           });
@@ -369,20 +369,18 @@ final class PendingRows implements AutoCloseable {
         .forEach(table.schema().id(), seq -> visitor.accept(side.changeLog().keyAt(seq, arity)));
   }
 
-  private void keepOut(
-      StoredRow collider, TableDifference difference, TableWriter table, boolean park)
+  private void keepOut(StoredRow collider, TableDifference difference, TableWriter table)
       throws SQLException {
     RowKey own = table.rowKey(collider.key());
     if (contain(own) || kept.getOrDefault(table.schema().name(), Map.of()).containsKey(own)) {
       return;
     }
     difference.remove(collider.key(), table);
-    if (park) {
-      TableSchema schema = difference.snapshot();
-      String reason = "it collides with a row that waits to be sent";
-      SnapshotRows.requireWhole(collider, schema, side.maxRowBytes(), reason);
-      long hash = table.keys().keyHash(own.canonical());
-      side.kept().parked().add(own, collider.image(schema.shape(), hash), 0);
-    }
+    TableSchema schema = difference.snapshot();
+    String reason = "it collides with a row that waits to be sent";
+    SnapshotRows.requireWhole(collider, schema, side.maxRowBytes(), reason);
+    RowImage ordered = collider.image(schema.shape(), table.keys().keyHash(own.canonical()));
+    transaction.forgetReadRows();
+    defer(transaction.row(ordered));
   }
 }

@@ -204,7 +204,7 @@ public final class SqliteInstall implements InstallTransaction {
   }
 
   @Override
-  public void replaceRows(boolean park) {
+  public void replaceRows() {
     transaction.run(
         "install the rows",
         () -> {
@@ -216,7 +216,7 @@ public final class SqliteInstall implements InstallTransaction {
           List<TableDifference> tables = new ArrayList<>(differences.tables());
           tables.sort(Comparator.comparing(table -> table.live().readsOthers()));
           for (TableDifference table : tables) {
-            replace(table, park);
+            replace(table);
           }
           transaction.forgetReadRows();
           pending.fillVacated();
@@ -232,17 +232,15 @@ public final class SqliteInstall implements InstallTransaction {
         });
   }
 
-  private void replace(TableDifference difference, boolean park) throws SQLException {
+  private void replace(TableDifference difference) throws SQLException {
     TableWriter table = side.tables().named(difference.live().name());
     if (table == null) {
       throw new IllegalStateException(
           "cannot install: table " + difference.live().name() + " is gone; start again");
     }
     side.triggers().suspend(table.schema());
-    pending.keepOut(difference, table, park);
-    if (park) {
-      pending.keepOutChildren(difference, table);
-    }
+    pending.keepOut(difference, table);
+    pending.keepOutChildren(difference, table);
     documents.keepReplaced(difference, table);
     difference.apply((key, reason) -> refused.hold(difference, table, key, reason));
   }

@@ -54,7 +54,7 @@ record UncertainRows(
   private static boolean insertsAreNoPatches(Connection file, TableSchema table)
       throws SQLException {
     return MergePolicy.load(file)
-        .filter(it -> it.merges(table.name()) && !it.says(PolicyRule.Kind.UPSERT, table.name()))
+        .filter(it -> !it.says(PolicyRule.Kind.UPSERT, table.name()))
         .isPresent();
   }
 
@@ -64,7 +64,6 @@ record UncertainRows(
     Since written = since.apply(hash);
     if (written == Since.UNKNOWN
         || pending.contain(key)
-        || side.kept().parked().get(key).isPresent()
         || side.kept().held().get(key.table(), hash).isPresent()) {
       return;
     }

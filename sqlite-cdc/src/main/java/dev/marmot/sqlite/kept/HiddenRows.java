@@ -5,14 +5,10 @@ import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.codec.ChangeSetCodec;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.SqlConsumer;
-import dev.marmot.sqlite.schema.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -20,21 +16,19 @@ import java.util.Optional;
  * to the thread of its connection.
  */
 public final class HiddenRows implements AutoCloseable {
-  /** Of the stored images that {@link #of} reads, since a backlog can shadow any number. */
-  private static final long MAX_READ_BYTES = 8 << 20;
 
   private final Query one;
   private final Query all;
-  private final Query ofTable;
+
   private final Query add;
   private final Query remove;
-  private final Map<String, Map<RowKey, RowImage>> read = new HashMap<>();
+
   private boolean any;
 
   HiddenRows(Connection connection) throws SQLException {
     one = select(connection);
     all = new Query(connection, "SELECT image FROM main.__marmot_hidden ORDER BY tbl,k");
-    ofTable = new Query(connection, "SELECT k,image FROM main.__marmot_hidden WHERE tbl=?1");
+
     add = new Query(connection, "INSERT OR REPLACE INTO main.__marmot_hidden VALUES(?1,?2,?3)");
     remove = new Query(connection, "DELETE FROM main.__marmot_hidden WHERE tbl=?1 AND k=?2");
   }
@@ -45,7 +39,6 @@ public final class HiddenRows implements AutoCloseable {
 
   void begin(boolean found) {
     any = found;
-    read.clear();
   }
 
   public Optional<RowImage> get(RowKey key) throws SQLException {
@@ -83,31 +76,6 @@ public final class HiddenRows implements AutoCloseable {
     }
   }
 
-  /** Those of one table, up to a limit; read once in a transaction. */
-  public Map<RowKey, RowImage> of(String table) throws SQLException {
-    if (!any) {
-      return Map.of();
-    }
-    String name = Sql.fold(table);
-    Map<RowKey, RowImage> known = read.get(name);
-    if (known == null) {
-      Map<RowKey, RowImage> found = new LinkedHashMap<>();
-      long[] bytes = {0};
-      ofTable
-          .bind(1, name)
-          .whileTrue(
-              row -> {
-                byte[] image = row.bytes(1);
-                found.put(new RowKey(name, row.bytes(0)), Images.of(image));
-                bytes[0] += image.length;
-                return bytes[0] < MAX_READ_BYTES;
-              });
-      read.put(name, found);
-      known = found;
-    }
-    return known;
-  }
-
   private static List<RowImage> images(Query query) throws SQLException {
     List<RowImage> images = new ArrayList<>();
     query.forEach(row -> images.add(Images.of(row.bytes(0))));
@@ -118,29 +86,17 @@ public final class HiddenRows implements AutoCloseable {
   public void add(RowKey key, RowImage image) throws SQLException {
     any = true;
     Images.bind(add, key).bind(3, Images.bytes(image)).updateOnce();
-    Map<RowKey, RowImage> known = read.get(Sql.fold(key.table()));
-    if (known != null) {
-      known.put(folded(key), image);
-    }
   }
 
   public void remove(RowKey key) throws SQLException {
     if (any) {
       Images.bind(remove, key).update();
-      Map<RowKey, RowImage> known = read.get(Sql.fold(key.table()));
-      if (known != null) {
-        known.remove(folded(key));
-      }
     }
-  }
-
-  private static RowKey folded(RowKey key) {
-    return new RowKey(Sql.fold(key.table()), key.canonical());
   }
 
   @Override
   public void close() throws SQLException {
-    for (Query query : List.of(one, all, ofTable, add, remove)) {
+    for (Query query : List.of(one, all, add, remove)) {
       query.close();
     }
   }

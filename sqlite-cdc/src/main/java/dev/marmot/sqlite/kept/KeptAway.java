@@ -29,9 +29,7 @@ public final class KeptAway implements AutoCloseable {
     deferred = new Query(connection, ParkedRows.DEFERRED);
     keptOut =
         new Query(
-            connection,
-            "SELECT image FROM main.__marmot_parked WHERE tbl=?1 AND k=?2 UNION ALL"
-                + " SELECT image FROM main.__marmot_held WHERE tbl=?1 AND k=?3 AND reason=?4 AND ?5");
+            connection, "SELECT image FROM main.__marmot_held WHERE tbl=?1 AND k=?2 AND reason=?3");
     any =
         new Query(
             connection,
@@ -61,18 +59,15 @@ public final class KeptAway implements AutoCloseable {
   }
 
   /**
-   * See {@link HiddenRows#withSeen}. Under the key of a deferred row, the file had no row.
-   *
-   * @param inserted whether the local writes begin with an insert; then that holds for a contested
-   *     row, too
+   * See {@link HiddenRows#withSeen}. Under the key of a contested row, the file had no row if the
+   * local writes begin with an insert.
    */
   public List<RowImage> shadowed(RowKey key, long keyHash, boolean inserted) throws SQLException {
     List<RowImage> rows = new ArrayList<>(HiddenRows.withSeen(hidden, key));
-    if (rows.isEmpty()) {
+    if (rows.isEmpty() && inserted) {
       Images.bind(keptOut, key)
-          .bind(3, HeldRows.key(keyHash))
-          .bind(4, Held.CONTESTED)
-          .bind(5, inserted ? 1 : 0)
+          .bind(2, HeldRows.key(keyHash))
+          .bind(3, Held.CONTESTED)
           .forEach(
               row -> {
                 RowImage image = Images.of(row.bytes(0));

@@ -119,7 +119,7 @@ public final class BeforeImages implements AutoCloseable {
     return options;
   }
 
-  /** Whether any table merges, and several nodes write. */
+  /** Whether several nodes write. */
   public boolean isActive() {
     return active;
   }
@@ -250,10 +250,9 @@ public final class BeforeImages implements AutoCloseable {
     }
   }
 
-  @SuppressWarnings("ReferenceEquality") // each change makes another object
   private void follow(MergePolicy next, boolean hasOneWriter) {
-    boolean merges = sending && !hasOneWriter && next.has(PolicyRule.Kind.MERGE);
-    if (merges != active || (next != policy && !next.hasModesOf(policy))) {
+    boolean merges = sending && !hasOneWriter;
+    if (merges != active) {
       versions.restart();
     }
     policy = next;

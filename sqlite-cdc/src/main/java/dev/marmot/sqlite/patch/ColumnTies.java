@@ -184,10 +184,13 @@ public record ColumnTies(
   }
 
   ColumnGroups groups(MergePolicy policy, StoreOptions options) {
+    boolean merges = policy.merges(table.name());
     List<Set<String>> declared =
-        policy.of(PolicyRule.Kind.GROUP, table.name()).stream()
-            .map(rule -> Set.copyOf(rule.columns().isEmpty() ? columns : rule.columns()))
-            .toList();
+        !merges
+            ? List.of(Set.copyOf(columns))
+            : policy.of(PolicyRule.Kind.GROUP, table.name()).stream()
+                .map(rule -> Set.copyOf(rule.columns().isEmpty() ? columns : rule.columns()))
+                .toList();
     Set<String> counters = new HashSet<>();
     for (PolicyRule rule : policy.of(PolicyRule.Kind.COUNTER, table.name())) {
       counters.addAll(rule.columns());
@@ -200,7 +203,7 @@ public record ColumnTies(
           .forEach(counters::add);
     }
     counters.removeIf(
-        column -> whyNoCounter(column).isPresent() || !options.keeps(MergeRule.DELTAS));
+        column -> !merges || whyNoCounter(column).isPresent() || !options.keeps(MergeRule.DELTAS));
     List<Set<String>> ties = new ArrayList<>(declared);
     ties.addAll(options.keeps(MergeRule.GROUPS) ? tied : List.of());
     columns.forEach(column -> ties.add(Set.of(column)));

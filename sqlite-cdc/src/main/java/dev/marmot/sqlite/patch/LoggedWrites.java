@@ -4,7 +4,6 @@ import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import java.sql.SQLException;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,17 +28,7 @@ public final class LoggedWrites implements AutoCloseable {
     long seen = Math.max(applied, state.newestSeenOwnSeq());
     this.versions = new PendingVersions(applied, seen, options.historyBytes(), () -> none);
     versions.ordered(applied, seen);
-    versions.scan(view, Long.MAX_VALUE, forAllTables(policy));
-  }
-
-  /** Only the keys of tables that merge get a history. */
-  private static MergePolicy forAllTables(MergePolicy policy) {
-    return new MergePolicy(
-        policy.version(),
-        Stream.concat(
-                MergePolicy.MERGE.rules().stream(),
-                policy.rules().stream().filter(rule -> rule.kind() == PolicyRule.Kind.COUNTER))
-            .toList());
+    versions.scan(view, Long.MAX_VALUE, policy);
   }
 
   private @Nullable KeyHistory history(RowImage row) throws SQLException {

@@ -1,7 +1,5 @@
 package dev.marmot.sqlite.patch;
 
-import dev.marmot.sqlite.MergePhase;
-import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.OwnTable;
 import dev.marmot.sqlite.db.Query;
@@ -73,7 +71,10 @@ public record MergePolicy(long version, List<PolicyRule> rules) {
     return new MergePolicy(version + 1, next);
   }
 
-  /** A rule for the table beats one for all tables. */
+  /**
+   * False for the rules {@code overwrite} and {@code disposable}. A rule for the table beats one
+   * for all tables.
+   */
   public boolean merges(String table) {
     return says(PolicyRule.Kind.MERGE, table)
         && of(PolicyRule.Kind.OVERWRITE, table).isEmpty()
@@ -83,13 +84,6 @@ public record MergePolicy(long version, List<PolicyRule> rules) {
   /** Whether the table's rows may be lost without a trace, as those of a cache. */
   public boolean isDisposable(String table) {
     return !of(PolicyRule.Kind.DISPOSABLE, table).isEmpty();
-  }
-
-  /** Whether a mirror decides: a table merges, and concurrent writes can still be ordered. */
-  public boolean needsMirror(StoreOptions options, boolean oneWriter, MergePhase phase) {
-    return has(PolicyRule.Kind.MERGE)
-        && options.schema().isPresent()
-        && (!oneWriter || phase.outlastsTerm());
   }
 
   /** Whether two inserts with one UNIQUE value never count as one row. */
@@ -127,14 +121,6 @@ public record MergePolicy(long version, List<PolicyRule> rules) {
 
   List<PolicyRule> of(PolicyRule.Kind kind, String table) {
     return rules.stream().filter(rule -> rule.is(kind, table)).toList();
-  }
-
-  /** Whether the same tables merge under both. */
-  boolean hasModesOf(MergePolicy other) {
-    return rules.stream()
-        .filter(PolicyRule::isMode)
-        .toList()
-        .equals(other.rules.stream().filter(PolicyRule::isMode).toList());
   }
 
   /** What a file stores, which need not have Marmot's tables. */

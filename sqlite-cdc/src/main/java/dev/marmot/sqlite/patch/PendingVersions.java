@@ -162,7 +162,7 @@ final class PendingVersions {
             if (cause.table() == Hooks.NO_TABLE) {
               increments =
                   Increments.Update.parse(seq + 1, log.signature(row), log.increments(row));
-            } else if (table != null && table.merges(policy)) {
+            } else if (table != null) {
               List<SqliteValue> key = log.key(row, RowReader.keyArity(table.schema()));
               if (!key.contains(SqliteValue.Null.NULL)) {
                 note(

@@ -97,22 +97,6 @@ public final class RememberedRows {
         .map(RowImage::content);
   }
 
-  /**
-   * A row of the file without the increments that the change sets up to a change log row lack.
-   *
-   * @param newest change log row that the last of them had seen
-   */
-  public Optional<RowImage> withoutIncrements(RowImage row, long maxSeq, long newest)
-      throws SQLException {
-    return ask(
-        row,
-        history -> {
-          versions.ordered(maxSeq, newest);
-          return history.withoutIncrements(
-              row, maxSeq, versions.inheritedCutUpTo(), images.policy(), images.options());
-        });
-  }
-
   /** Applies this node's change sets in a range of the change log to a row. */
   public Optional<RowImage> advance(RowImage row, long after, long upTo) throws SQLException {
     return upTo <= after

@@ -68,7 +68,7 @@ public final class RowEdits {
     List<@Nullable KeyHistory> histories = new ArrayList<>(rows.size());
     boolean rekeyed = false;
     for (RowImage row : rows) {
-      TrackedTable table = table(view, row);
+      TrackedTable table = versions.table(view, view.number(row.table()));
       KeyHistory history = table == null ? null : versions.get(table, row.keyHash());
       histories.add(history);
       if (table == null) {
@@ -129,12 +129,6 @@ public final class RowEdits {
     }
     RowImage before = row.edit().isPatch() ? row : before(row, history, List.of(), afterSeq);
     return before != null && before.tombstone();
-  }
-
-  /** Null unless it merges. */
-  private @Nullable TrackedTable table(LogView view, RowImage row) throws SQLException {
-    TrackedTable table = versions.table(view, view.number(row.table()));
-    return table != null && table.merges(policy) ? table : null;
   }
 
   /** If the row that had the key has left, a row that is there now is an insert. */

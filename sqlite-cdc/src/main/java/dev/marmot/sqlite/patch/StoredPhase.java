@@ -22,8 +22,6 @@ public final class StoredPhase {
 
   /** See {@link MergePolicy#needsMirror}. */
   public static boolean needsMirror(Connection file, StoreOptions options) throws SQLException {
-    return MergePolicy.load(file)
-        .orElse(MergePolicy.OVERWRITE)
-        .needsMirror(options, Bookkeeping.load(file).writers().hasOneWriter(), load(file));
+    return load(file).needsMirror(Bookkeeping.load(file).writers().hasOneWriter());
   }
 }

@@ -22,7 +22,7 @@ final class TrackedTable {
   private final ColumnTies ties;
   private @Nullable MergePolicy policy;
   private @Nullable ColumnGroups groups;
-  private boolean merges;
+
   private @Nullable TableFit fit;
 
   /** What is equal as long as the table is not altered. */
@@ -62,14 +62,10 @@ final class TrackedTable {
     return keys.keyHash(keys.encode(key));
   }
 
-  boolean merges(MergePolicy now) {
-    follow(now);
-    return merges;
-  }
-
+  @SuppressWarnings("ReferenceEquality") // each change makes another object
   ColumnGroups groups(MergePolicy now, StoreOptions options) {
-    follow(now);
-    if (groups == null) {
+    if (groups == null || policy != now) {
+      policy = now;
       groups = ties.groups(now, options);
     }
     return groups;
@@ -78,14 +74,5 @@ final class TrackedTable {
   /** The names of the counters, in the order of {@link ColumnGroups#counters}. */
   List<String> counters(MergePolicy now, StoreOptions options) {
     return ties.counters(groups(now, options));
-  }
-
-  @SuppressWarnings("ReferenceEquality") // each change makes another object
-  private void follow(MergePolicy now) {
-    if (policy != now) {
-      policy = now;
-      merges = now.merges(schema.name());
-      groups = null;
-    }
   }
 }

@@ -1,7 +1,6 @@
 package dev.marmot.sqlite.snapshot;
 
 import dev.marmot.sqlite.ApplyTransaction.Held;
-import dev.marmot.sqlite.ApplyTransaction.Parked;
 import dev.marmot.sqlite.ApplyTransaction.WriteResult;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
@@ -293,7 +292,7 @@ public final class Staging {
       }
       ordered.copyHistory(copy);
       removeDeferred(side);
-      storeParked(side);
+
       storeHidden(side);
 
       statement.execute("DELETE FROM main.__marmot_parked");
@@ -376,8 +375,7 @@ public final class Staging {
    */
   private static void keepOrdered(WriteSide side, RowKey key, long keyHash, @Nullable RowImage row)
       throws SQLException {
-    if (side.kept().parked().get(key).isPresent()
-        || side.kept().held().get(key.table(), keyHash).isPresent()) {
+    if (side.kept().held().get(key.table(), keyHash).isPresent()) {
       return;
     }
 
@@ -403,14 +401,6 @@ public final class Staging {
         side.triggers().suspend(table.schema());
         table.delete(key.key());
       }
-    }
-  }
-
-  /** What kept a row parked was pending, so it fits now. */
-  private static void storeParked(WriteSide side) throws SQLException {
-    for (RowKey key : side.kept().parked().keys()) {
-      Parked parked = side.kept().parked().get(key).orElseThrow();
-      store(side, parked.image(), parked.origin());
     }
   }
 

@@ -90,7 +90,7 @@ public final class PolicyView {
         : Optional.empty();
   }
 
-  /** Whether any table merges, and several nodes write; false until rows are about to be sent. */
+  /** Whether several nodes write; false until rows are about to be sent. */
   public boolean merges() {
     return file.sides().beforeImages().isActive();
   }
@@ -102,8 +102,7 @@ public final class PolicyView {
 
   /** Whether the file can apply no rows without a mirror. */
   public boolean needsMirror() {
-    return present()
-        .needsMirror(options, file.sides().memory().state().writers().hasOneWriter(), phase());
+    return phase().needsMirror(file.sides().memory().state().writers().hasOneWriter());
   }
 
   /** Takes the before-images from there. Call before anything is captured. */

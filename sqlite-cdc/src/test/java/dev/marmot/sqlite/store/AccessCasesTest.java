@@ -88,7 +88,7 @@ final class AccessCasesTest {
       try (ApplyTransaction transaction = pair.a.store.begin()) {
         assertThatThrownBy(() -> pair.a.run("INSERT INTO t VALUES(1,1)"))
             .hasMessageContaining("BUSY");
-        assertThat(Replica.parked(transaction)).isEmpty();
+        assertThat(Replica.deferred(transaction)).isEmpty();
       }
       pair.write("INSERT INTO t VALUES(1,1)");
     }
@@ -107,7 +107,7 @@ final class AccessCasesTest {
         assertThat(pair.a.store.capture(0, Replica.ALL)).isPresent();
         assertThat(pair.a.store.meta("nothing")).isEmpty();
         assertThat(Shell.run(pair.a.file, "INSERT INTO t VALUES(2,2);")).contains("locked");
-        assertThat(Replica.parked(transaction)).isEmpty();
+        assertThat(Replica.deferred(transaction)).isEmpty();
       }
       assertThat(Shell.run(pair.a.file, "INSERT INTO t VALUES(2,2);")).isEmpty();
       pair.a.publish(pair.b);

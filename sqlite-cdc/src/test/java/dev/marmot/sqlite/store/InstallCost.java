@@ -99,7 +99,7 @@ public final class InstallCost {
       long start = now();
       try (InstallTransaction transaction = store.install(snapshot)) {
         long locked = now();
-        transaction.replaceRows(true);
+        transaction.replaceRows();
         transaction.uniteConflicts();
         transaction.replaceWriters();
         transaction.commit();

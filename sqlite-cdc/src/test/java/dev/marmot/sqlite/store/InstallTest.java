@@ -59,7 +59,7 @@ final class InstallTest extends WithReplicas {
   }
 
   @Test
-  void stagedCopy_lacksPendingRows_hasParkedOnes_andLeavesNothingBehind() throws Exception {
+  void stagedCopy_lacksPendingRows_hasDeferredOnes_andLeavesNothingBehind() throws Exception {
     Replica a = open(1, "CREATE TABLE t(k INTEGER PRIMARY KEY, v UNIQUE)");
     a.run("INSERT INTO t VALUES(1,'a')");
     a.publish();
@@ -67,7 +67,7 @@ final class InstallTest extends WithReplicas {
     CapturedChanges tail = a.capture().orElseThrow();
     RowImage parked = image(tail.rows().get(0), 7, "b");
     try (ApplyTransaction transaction = a.store.begin()) {
-      transaction.row(parked).park(3);
+      Replica.defer(transaction, parked, 3);
       transaction.row(tail.rows().get(0)).skip();
       transaction.commit();
     }

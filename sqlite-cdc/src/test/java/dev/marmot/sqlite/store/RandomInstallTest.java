@@ -146,8 +146,8 @@ final class RandomInstallTest {
 
   private static Set<String> parked(Replica replica) {
     try (var transaction = replica.store.begin()) {
-      return Replica.parked(transaction).stream()
-          .map(parked -> name(parked.image()))
+      return Replica.deferred(transaction).stream()
+          .map(RandomInstallTest::name)
           .collect(Collectors.toSet());
     }
   }

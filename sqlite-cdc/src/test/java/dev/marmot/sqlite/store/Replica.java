@@ -2,7 +2,6 @@ package dev.marmot.sqlite.store;
 
 import dev.marmot.sqlite.ApplyTarget;
 import dev.marmot.sqlite.ApplyTransaction;
-import dev.marmot.sqlite.ApplyTransaction.Parked;
 import dev.marmot.sqlite.ApplyTransaction.WriteResult;
 import dev.marmot.sqlite.CaptureLimits;
 import dev.marmot.sqlite.CapturedChanges;
@@ -216,10 +215,12 @@ public final class Replica implements AutoCloseable {
     }
   }
 
-  static List<Parked> parked(ApplyTransaction transaction) {
-    List<Parked> all = new ArrayList<>();
-    transaction.forEachParked(all::add);
-    return all;
+  static List<RowImage> deferred(ApplyTransaction transaction) {
+    return transaction.merging().orElseThrow().deferrals().keys();
+  }
+
+  static void defer(ApplyTransaction transaction, RowImage image, long position) {
+    transaction.merging().orElseThrow().deferrals().defer(transaction.row(image), position);
   }
 
   /** Applies a change set of this node to a copy that this node staged. */
@@ -241,7 +242,7 @@ public final class Replica implements AutoCloseable {
     if (mine.file() == store.state().file()) {
       transaction.trimChangeLog(mine.maxSeq());
     }
-    transaction.replaceRows(true);
+    transaction.replaceRows();
     transaction.uniteConflicts();
     theirs.last().forEach(transaction::last);
     theirs.minEpoch().forEach(transaction::minEpoch);

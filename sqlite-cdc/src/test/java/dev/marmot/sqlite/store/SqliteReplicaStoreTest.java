@@ -110,16 +110,7 @@ final class SqliteReplicaStoreTest extends WithReplicas {
           .extracting(row -> row.image().key().get(0))
           .containsExactlyInAnyOrder(
               new SqliteValue.Int(1), new SqliteValue.Int(2), new SqliteValue.Int(3));
-      transaction.row(image).park(1);
-      RowImage other = withKey(image, 11);
-      assertThat(transaction.row(other).parkedColliders()).hasSize(1);
-      assertThat(transaction.row(image).parkedColliders()).isEmpty();
     }
-  }
-
-  private static RowImage withKey(RowImage image, long key) {
-    return new RowImage(
-        image.shape(), List.of(new SqliteValue.Int(key)), image.values(), false, false, key);
   }
 
   @Test
@@ -243,7 +234,7 @@ final class SqliteReplicaStoreTest extends WithReplicas {
     try (ApplyTransaction transaction = b.store.begin()) {
       b.apply(transaction, changes, a);
       transaction.position(3, 7);
-      transaction.row(changes.rows().get(0)).park(1);
+      Replica.defer(transaction, changes.rows().get(0), 1);
     }
     assertThat(b.store.state().position()).isEqualTo(-1);
     assertThat(b.query("SELECT * FROM sqlite_schema")).isEqualTo(before);
@@ -266,7 +257,7 @@ final class SqliteReplicaStoreTest extends WithReplicas {
       transaction.addWriters(new WriterEntry(40, 0, 2, -6, new long[] {1, -2}));
       transaction.addWriters(new WriterEntry(41, 1, 2, -6, new long[] {3}));
       transaction.windowStart(41);
-      transaction.row(image).park(2);
+      Replica.defer(transaction, image, 2);
       transaction.row(image).skip();
       transaction.row(image).hold(2, "for a test");
       transaction.conflict(new Conflict(image, 1, 2, 41, Conflict.Reason.DISPLACED));
@@ -288,16 +279,14 @@ final class SqliteReplicaStoreTest extends WithReplicas {
     assertThat(a.store.warnings()).singleElement().asString().contains("rejected", "test");
     assertThat(a.capture().orElseThrow().rows().get(0).over()).isTrue();
     try (ApplyTransaction transaction = a.store.begin()) {
-      assertThat(Replica.parked(transaction))
-          .singleElement()
-          .satisfies(
-              p -> {
-                assertThat(p.image()).isEqualTo(image);
-                assertThat(p.origin()).isEqualTo(2);
-                transaction.unpark(p);
-                transaction.row(p.image()).unskip();
-                transaction.row(p.image()).unhold();
-              });
+      assertThat(Replica.deferred(transaction))
+          .extracting(RowImage::key)
+          .containsExactly(image.key());
+      assertThat(transaction.row(image).hidden().orElseThrow().values()).isEqualTo(image.values());
+      transaction.merging().orElseThrow().deferrals().remove(transaction.row(image));
+      transaction.row(image).unhide();
+      transaction.row(image).unskip();
+      transaction.row(image).unhold();
       transaction.commit();
     }
     assertThat(a.store.warnings()).isEmpty();

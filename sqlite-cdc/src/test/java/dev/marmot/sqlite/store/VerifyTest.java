@@ -59,13 +59,13 @@ final class VerifyTest {
   }
 
   @Test
-  void equalFiles_haveEqualHashes_whateverIsPendingOrParked_whileWritesGoOn() throws Exception {
+  void equalFiles_haveEqualHashes_whateverIsPendingOrDeferred_whileWritesGoOn() throws Exception {
     a.run("UPDATE t SET v='pending' WHERE k='key7'", "INSERT INTO n VALUES('pending')");
     b.run("DELETE FROM t WHERE k='key9'");
     RowImage parked = image(a, "key11");
     try (ApplyTransaction transaction = a.store.begin()) {
       transaction.row(parked).delete();
-      transaction.row(parked).park(1);
+      Replica.defer(transaction, parked, 1);
       transaction.commit();
     }
     try (Reading one = a.store.openRead();
@@ -73,10 +73,10 @@ final class VerifyTest {
       a.run("UPDATE t SET v='later'");
       Set<Long> without = undecided(one, two);
       TableHashes mine = one.hashes(without);
-      assertThat(without).hasSize(3);
+      assertThat(without).hasSize(4);
       assertThat(mine.position()).isEqualTo(one.state().position()).isZero();
       assertThat(mine.differing(two.hashes(without))).isEmpty();
-      assertThat(mine.tables().values()).extracting(TableHash::rows).contains(498L, 2L);
+      assertThat(mine.tables().values()).extracting(TableHash::rows).contains(497L, 2L);
       assertThat(one.hashes(Set.of()).differing(two.hashes(Set.of()))).hasSize(2);
     }
   }

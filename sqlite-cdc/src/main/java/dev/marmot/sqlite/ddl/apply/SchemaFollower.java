@@ -20,7 +20,6 @@ import dev.marmot.sqlite.ddl.state.Header;
 import dev.marmot.sqlite.ddl.state.KnownFile;
 import dev.marmot.sqlite.ddl.state.MissingObjects;
 import dev.marmot.sqlite.ddl.state.NewestConstraints;
-import dev.marmot.sqlite.ddl.state.NewestConstraints.Kind;
 import dev.marmot.sqlite.ddl.state.SchemaHistory;
 import dev.marmot.sqlite.ddl.state.SchemaMemory;
 import dev.marmot.sqlite.ddl.state.UncertainTable;
@@ -108,10 +107,8 @@ final class SchemaFollower {
       }
       ordered = merged.schema();
     }
-    NewestConstraints.note(
-        connection, Kind.UNIQUE, UniqueRules.looser(known.ordered(), ordered), change);
-    NewestConstraints.note(
-        connection, Kind.DECLARATION, ordered.alteredSince(known.ordered()), change);
+
+    NewestConstraints.note(connection, ordered.alteredSince(known.ordered()), change);
     KnownFile now = adopt(ordered, change);
     for (long id : differing) {
       sendAll(now.numbers().getOrDefault(id, 0L));

@@ -71,7 +71,7 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
   private volatile boolean adopting;
   private volatile @Nullable Quiet quiet;
   private @Nullable WriteTurn turn;
-  private volatile Predicate<String> merges = table -> false;
+
   private volatile @Nullable BeforeImages beforeImages;
 
   /** As they were when the schema was last seen to be the known one. */
@@ -377,7 +377,12 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
                   () ->
                       Header.read(connection).equals(file.header())
                           ? Optional.of(
-                              new SchemaAdoption(connection, options, file, differing, merges)
+                              new SchemaAdoption(
+                                      connection,
+                                      options,
+                                      file,
+                                      differing,
+                                      beforeImages != null && beforeImages.isActive())
                                   .write(known, memory.seqFloor(), random::nextLong))
                           : Optional.empty());
       if (adopted.isEmpty()) {
@@ -424,7 +429,7 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
 
   /** Has the log read before the read snapshot moves on. */
   public void protect(WalRowids wal, BeforeImages images) {
-    merges = table -> images.isActive() && images.policy().merges(table);
+
     beforeImages = images;
     pin.avoidGapsIf(images::needsHandover);
     pin.protect(wal);

@@ -33,7 +33,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.LongSupplier;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
@@ -48,17 +47,17 @@ final class SchemaAdoption {
   private final Recognised file;
   private final DifferingKeys differing;
   private final StoreOptions options;
-  private final Predicate<String> merges;
+  private final boolean merges;
 
   /**
-   * @param merges whether the updates of a table travel as patches
+   * @param merges whether updates travel as patches
    */
   SchemaAdoption(
       Connection connection,
       StoreOptions options,
       Recognised file,
       DifferingKeys differing,
-      Predicate<String> merges) {
+      boolean merges) {
     this.merges = merges;
     this.connection = connection;
     this.options = options;
@@ -180,7 +179,7 @@ final class SchemaAdoption {
   private boolean keepsBeforeImages(Recognised.Table table) {
     return table.former() != 0
         && !(table.rebuilt() && table.table().keyKind() == TableSchema.KeyKind.ROWID)
-        && merges.test(table.table().name())
+        && merges
         && options.keeps(MergeRule.UNALTERED_TABLES_MERGE);
   }
 

@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Where each table last gained a constraint of one kind. A node that got the constraint by a
- * snapshot does not know that. Immutable.
+ * Where each table last got another declaration, which may refuse more rows. A node that got the
+ * constraint by a snapshot does not know that. Immutable.
  *
  * @param tables by id
  */
@@ -18,34 +18,22 @@ public record NewestConstraints(Map<Long, Added> tables) {
   /** No table has gained one. */
   public static final NewestConstraints NONE = new NewestConstraints(Map.of());
 
-  /** What a table has gained. */
-  public enum Kind {
-    UNIQUE("unique since "),
-    /** Another declaration, whose CHECKs, types or NOT NULL may refuse more rows. */
-    DECLARATION("declared since ");
-
-    private final String key;
-
-    Kind(String key) {
-      this.key = key;
-    }
-  }
+  private static final String KEY = "declared since ";
 
   /** Position and origin of the schema change. */
   public record Added(long position, int origin) {}
 
   /** Reads them in the connection's transaction. */
-  public static NewestConstraints read(Connection connection, Kind kind) throws SQLException {
+  public static NewestConstraints read(Connection connection) throws SQLException {
     Map<Long, Added> tables = new HashMap<>();
     try (Query query =
         new Query(
-            connection,
-            "SELECT key,value FROM main.__marmot_meta WHERE key GLOB '" + kind.key + "*'")) {
+            connection, "SELECT key,value FROM main.__marmot_meta WHERE key GLOB '" + KEY + "*'")) {
       query.forEach(
           row -> {
             String[] value = row.text(1).split(" ", -1);
             tables.put(
-                Long.valueOf(row.text(0).substring(kind.key.length())),
+                Long.valueOf(row.text(0).substring(KEY.length())),
                 new Added(Long.parseLong(value[0]), Integer.parseInt(value[1])));
           });
     }
@@ -53,12 +41,12 @@ public record NewestConstraints(Map<Long, Added> tables) {
   }
 
   /** In the transaction of the schema change. */
-  public static void note(Connection connection, Kind kind, Set<Long> tables, OrderedSchema change)
+  public static void note(Connection connection, Set<Long> tables, OrderedSchema change)
       throws SQLException {
     try (Query note =
         new Query(connection, "INSERT OR REPLACE INTO main.__marmot_meta VALUES(?1,?2)")) {
       for (long table : tables) {
-        note.bind(1, kind.key + table).bind(2, change.position() + " " + change.origin()).update();
+        note.bind(1, KEY + table).bind(2, change.position() + " " + change.origin()).update();
       }
     }
   }

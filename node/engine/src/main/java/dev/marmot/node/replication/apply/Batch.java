@@ -106,7 +106,7 @@ final class Batch {
     boolean seeds = fence.hasSeed() && phases.accepts(fence.getSeed());
     rowRules.apply(fire.changes(), position, slot);
     if (fence.hasPolicy()) {
-      phases.changePolicy(fence.getPolicy());
+      tx.merging().orElseThrow().changePolicy(fence.getPolicy());
     } else if (fence.hasSettings()) {
       tx.changeSettings(fence.getSettings());
 

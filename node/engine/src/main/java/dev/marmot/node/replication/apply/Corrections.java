@@ -60,7 +60,7 @@ final class Corrections {
     this.changes = applying.changes();
     this.draft = new Draft(tx, window, applying);
     this.history = new RowHistory(tx, window, applying);
-    this.claims = new FirstClaims(tx, window, changes, draft, true);
+    this.claims = new FirstClaims(tx, window, changes, draft, history, true);
     this.orphans = new OrphanRules(tx, window, changes.origin(), draft, history);
   }
 

@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The rows of one change set in tables that merge: a mirror decides about them, and the
+ * The rows of one change set where several nodes write: a mirror decides about them, and the
  * application's file follows (docs/internals/merging.md). Confined to that change set.
  */
 final class DecidedRows {
@@ -56,11 +56,9 @@ final class DecidedRows {
         || changes.rows().stream().anyMatch(RowImage::over);
   }
 
-  /** False if the last writer's row wins in its table. A primary resends rows for their rowids. */
+  /** False if it needs no decision. A primary resends rows for their rowids. */
   boolean add(RowImage row) {
-    if (!mirrored
-        || (row.edit().kind() == Edit.Kind.NONE
-            && (!target().merges(row.table()) || (row.resent() && tx.hasOneWriter())))) {
+    if (!mirrored || (row.edit().kind() == Edit.Kind.NONE && row.resent() && tx.hasOneWriter())) {
       return false;
     }
     Boolean known = tables.get(row.table());

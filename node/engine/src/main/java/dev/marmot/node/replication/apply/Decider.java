@@ -104,7 +104,7 @@ final class Decider {
         .forEach(row -> insert(row).ifPresent(it -> inserts.put(it, row)));
     inserts.forEach(this::replaceOccupant);
 
-    FirstClaims unique = new FirstClaims(tx, window, applying.changes(), draft, contended);
+    FirstClaims unique = new FirstClaims(tx, window, applying.changes(), draft, history, contended);
     OrphanRules orphans = new OrphanRules(tx, window, origin(), draft, history);
     List<Change> written = draft.fit().write(unique);
     while (contended && !written.isEmpty()) {
@@ -173,7 +173,7 @@ final class Decider {
     RowImage ordered = ordered(tx, row);
     Race race = contended ? states.race(image, row) : Race.NONE;
     WriterEntry replacer = race.replacer();
-    if (replacer != null && updatedRows.outlastsDelete(written, ordered, replacer)) {
+    if (replacer != null && updatedRows.outlasts(written, ordered, replacer)) {
       boolean overwrites = race.overwrites() && (!written.tombstone() || isUpdatedByOther(written));
       race = new Race(true, overwrites, race.writer(), null);
       written = ordered.tombstone() ? written.edited(Edit.WHOLE, false) : written;
@@ -283,7 +283,7 @@ final class Decider {
     if (one.effect() == Effect.DROPPED && !written.tombstone()) {
       draft.dropped(written);
     }
-    RowImage result = Objects.requireNonNull(one.result()).content();
+    RowImage result = one.result().content();
     boolean changes = one.effect() != Effect.DROPPED && !Change.same(result, Outcomes.ordered(one));
     Optional<Change> change = changes ? Optional.of(add(one, result)) : Optional.empty();
     if (changes) {
@@ -390,7 +390,7 @@ final class Decider {
         merge(
             sent.edited(draft.groups(sent).upsert(sent.values()), false), Outcomes.ordered(insert));
     outcomes.joins(sent);
-    outcomes.add(one, Optional.of(add(one, Objects.requireNonNull(one.result()).content())), true);
+    outcomes.add(one, Optional.of(add(one, one.result().content())), true);
   }
 
   /** Resolves a write as concurrent with a stored row under its key. */
@@ -476,13 +476,18 @@ final class Decider {
     }
     Change earlier = draft.of(occupant);
     if (back.isEmpty()) {
-      draft.replaced(earlier, !(Orphans.displaces(image) && rules.keep(Rule.ORPHANS_LEAVE)));
+      draft.replaced(earlier, !(keepsSuppliedKey(image) && rules.keep(Rule.ORPHANS_LEAVE)));
     }
     draft.setFor(
         insert,
         it -> it.tombstone() || it.keyHash() != row.keyHash(),
         earlier,
         back.orElse(occupant.keyOnly()));
+  }
+
+  /** Whether the image is of a row that was certainly new, and keeps its key. */
+  private static boolean keepsSuppliedKey(RowImage image) {
+    return image.ownership() != RowImage.KeyOwnership.NONE && !image.movable();
   }
 
   private boolean losesParent(RowImage row, RowImage moved) {

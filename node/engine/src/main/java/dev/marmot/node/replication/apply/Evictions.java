@@ -100,20 +100,11 @@ record Evictions(
   }
 
   /**
-   * Gives deferred and rejected rows the new keys.
+   * Gives rejected rows the new keys.
    *
    * @return the shadowed rows that change, with the new keys; they are no longer kept
    */
   private List<RowImage> takeShadowed(NewKeys keys) {
-    tx.forEachParked(
-        parked -> {
-          RowImage there = follow(parked.image(), keys);
-          if (!there.sameContent(parked.image())) {
-            tx.unpark(parked);
-            noteVacated(parked.image(), there);
-            tx.row(there).park(parked.origin());
-          }
-        });
     for (Held held : tx.heldBefore(Long.MAX_VALUE, Integer.MAX_VALUE)) {
       RowImage there = follow(held.image(), keys);
       if (!there.sameContent(held.image())) {
@@ -179,7 +170,7 @@ record Evictions(
       row.hide();
       row.skip();
     } else if (!image.tombstone()) {
-      new MoveRules(tx, window, rules).comeBack(image);
+      new MoveRules(tx, window, rules).comeBack(image, applying.position());
     }
   }
 }

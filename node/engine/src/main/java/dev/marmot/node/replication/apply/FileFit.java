@@ -98,6 +98,8 @@ final class FileFit implements Fit.Rules {
       Change change = fit.add(new Change(local, ordered, source));
       if (target.mayCheckDifferently(row) && target.violatesCheck(row)) {
         refuse(change); // until the mirror has this node's new constraint
+      } else if (!target.usesMirror() && row.awaitsParent()) {
+        refuse(change); // a primary's rows do not say which of them are new
       }
       return new Key(row, Optional.of(local), Optional.of(change), ordered);
     }
@@ -121,6 +123,7 @@ final class FileFit implements Fit.Rules {
     // A row that an earlier replacement has put here holds no write of this node.
     if (replaces
         && ((seen.filter(local::sameContent).isEmpty() && target.isInFlight(tx.row(local)))
+            || target.overwrites(ordered.table())
             || (ordered.tombstone() && target.keepsUpdatedRows(ordered.table())))) {
       return waiting;
     }

@@ -20,7 +20,12 @@ import java.util.Optional;
  * @param contended false if its origin had seen all ordered rows
  */
 record FirstClaims(
-    ApplyTransaction tx, WriterWindow window, ChangeSet changes, Draft draft, boolean contended)
+    ApplyTransaction tx,
+    WriterWindow window,
+    ChangeSet changes,
+    Draft draft,
+    RowHistory history,
+    boolean contended)
     implements Fit.Rules {
   @Override
   public void collides(Change change, Collision collision) {
@@ -32,6 +37,9 @@ record FirstClaims(
       draft.fit().enqueue(change);
     } else if (!contended || !change.claims(collision)) {
       draft.fit().hold(change, Held.CONTESTED);
+    } else if (overwrites(change, other)) {
+      draft.displace(draft.of(other), changes.origin(), Optional.empty());
+      draft.fit().enqueue(change);
     } else if (change.isNew() || !tx.merging().orElseThrow().keeps(MergeRule.FIRST_CLAIM_WINS)) {
       draft.displace(
           change,
@@ -41,6 +49,16 @@ record FirstClaims(
       boolean key = Collections.disjoint(collision.columns(), change.columns());
       draft.undo(change, draft.without(change, collision.columns(), key), window.originOf(other));
     }
+  }
+
+  /** Under the rule {@code overwrite}, the later of two different new rows keeps the value. */
+  private boolean overwrites(Change change, RowImage other) {
+    MergeTarget target = tx.merging().orElseThrow();
+    return target.overwrites(other.table())
+        && draft.asInsert(change).isPresent()
+        && draft.fit().under(other).isEmpty()
+        && history.isNew(other)
+        && !target.areDuplicates(change.row(), other);
   }
 
   /** The origin's file cannot hold both rows, so if it had seen this one, it has yet to send it. */

@@ -1,8 +1,11 @@
 package dev.marmot.node.replication.apply;
 
 import dev.marmot.node.replication.order.ChangeSet;
+import dev.marmot.node.replication.order.ProtocolRules.Rule;
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.ApplyTransaction.Held;
+import dev.marmot.sqlite.Conflict;
+import dev.marmot.sqlite.Conflict.Reason;
 import dev.marmot.sqlite.Decision;
 import dev.marmot.sqlite.Deferrals;
 import dev.marmot.sqlite.Edit;
@@ -89,6 +92,71 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
     }
     new PlainWrites(tx).write(plain, applying.changes().origin());
     writeArrived(ordered, applying.position());
+  }
+
+  /**
+   * Writes rows that need no decision: those of a primary, and documents, which no constraint
+   * concerns. Call before they enter the writer window.
+   */
+  void take(List<RowImage> sent, RowStates states, Resends resends) {
+    Applying applying = states.applying();
+    List<ReplicaRow> plain = new ArrayList<>(sent.size());
+    for (RowImage image : sent) {
+      ReplicaRow found = tx.row(image);
+      RowState.Race race = states.race(image, found);
+      ReplicaRow row = resends.override(found, race, applying);
+      window.repeated().ordered(row.image());
+      if (race.replacer() == null) {
+        states.logReplaced(row, race);
+        if (isDue(row, applying)) {
+          plain.add(row);
+        }
+      }
+    }
+    int origin = applying.changes().origin();
+    new PlainWrites(tx).write(plain, origin, other -> giveWay(other, states));
+  }
+
+  /** Settles the key; false if the row is shadowed or deferred instead, or is stored already. */
+  private boolean isDue(ReplicaRow row, Applying applying) {
+    OptionalLong newest = row.pending();
+    boolean own = applying.own();
+    row.unhold();
+    if (newest.isPresent() && !(own && newest.getAsLong() <= applying.changes().maxSeq())) {
+      row.hide();
+      if (!own) {
+        row.skip();
+        row.backfill();
+      }
+      return false;
+    }
+    if (newest.isPresent()) {
+      row.settle();
+    }
+    if (!own && row.awaitsParent()) {
+      target().deferrals().defer(row, applying.position());
+      return false;
+    }
+    row.unhide();
+    row.unskip();
+    target().deferrals().remove(row);
+    return !own || !row.image().sameContent(row.stored().orElse(row.image().keyOnly()));
+  }
+
+  /**
+   * The primary's file cannot hold this row beside one that it has sent. So it is an unsent row of
+   * a deposed primary, or else the primary has yet to send its next version.
+   */
+  private void giveWay(ReplicaRow other, RowStates states) {
+    int origin = states.applying().changes().origin();
+    if (other.pending().isEmpty()) {
+      other.delete();
+      other.hold(origin, Held.WAITING);
+    } else if (states.rules().keep(Rule.UNSENT_ROWS_YIELD)) {
+      long position = states.applying().position();
+      tx.conflict(new Conflict(other.image().plain(), self, origin, position, Reason.ROLLED_BACK));
+      other.delete();
+    }
   }
 
   /** The other key of a row that has changed its key may be deferred, too. */
@@ -191,9 +259,7 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
     RowImage ordered = row.image();
     OptionalLong newest = row.pending();
     row.unhold();
-    if (row.parked().isPresent()) {
-      row.unpark();
-    }
+
     if (newest.isEmpty()) {
       return Optional.of(ordered);
     }
@@ -245,13 +311,6 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
         : Optional.of(sent.content());
   }
 
-  /** A renumbered row has left the key under which it shadowed this one. */
-  void uncover(RowImage ordered, long position) {
-    ReplicaRow row = tx.row(ordered);
-    target().deferrals().shadow(row, Optional.of(ordered.keyOnly()));
-    target().deferrals().add(row, position);
-  }
-
   /** Has the next {@link #retry} write the shadowed rows whose keys are no longer pending. */
   void uncoverSettled(long position) {
     for (RowImage key : target().deferrals().shadowed()) {
@@ -280,7 +339,7 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
   /** Tries all deferred keys together, since they may only wait for each other. */
   void retry(long position) {
     write(deferred(), List.of(), position);
-    if (target().hasPendingKeys() || !target().phase().isDecided()) {
+    if (target().hasPendingKeys()) {
       return;
     }
     // Nothing here is in their way, so the mirror has rejected them, too. The status shows that.

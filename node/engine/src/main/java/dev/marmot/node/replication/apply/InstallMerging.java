@@ -33,9 +33,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Has the file follow a snapshot in the tables that merge (docs/internals/merging.md#snapshots).
- * Most rows are replaced table by table. The {@link Follower} gets those under pending and deferred
- * keys, and those that a constraint ties to them. Confined to one installation.
+ * Has the file follow a snapshot (docs/internals/merging.md#snapshots). Most rows are replaced
+ * table by table. The {@link Follower} gets those under pending and deferred keys, and those that a
+ * constraint ties to them. Confined to one installation.
  */
 final class InstallMerging {
   private static final int PAGE_ROWS = 1_000;
@@ -104,14 +104,14 @@ final class InstallMerging {
    *     false if the key is no longer pending
    */
   void pending(PendingKey key, BooleanSupplier shadow) {
-    ReplicaRow row = target.merges(key.key().table()) ? tx.row(install.local(key)) : null;
+    ReplicaRow row = target.usesMirror() ? tx.row(install.local(key)) : null;
     if (row == null || target.groups(row).isEmpty()) {
       var unused = shadow.getAsBoolean();
       return;
     }
     noteUntaken(row);
     Optional<RowImage> seen = target.seenAfter(row, own.maxSeq());
-    target.ownApplied(own.maxSeq(), own.newest().seq());
+    target.ownApplied(own.maxSeq());
     if (!shadow.getAsBoolean()) {
       if (target.mayHaveUnseenWrites(row)) {
         row.stored().ifPresent(overridden::add);

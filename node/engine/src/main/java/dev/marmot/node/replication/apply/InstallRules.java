@@ -76,7 +76,7 @@ final class InstallRules {
           }
         });
     merging.ifPresent(InstallMerging::before);
-    tx.replaceRows(rules.keep(Rule.INSTALL_PARKS));
+    tx.replaceRows();
     if (theirs.writers().number() > 0) {
       tx.writerTerm(theirs.writers());
     }
@@ -130,7 +130,7 @@ final class InstallRules {
         && tx.cancelResend(key)) {
       return false;
     }
-    boolean unseen = key.parked() || isUnseen(key, mine, theirs);
+    boolean unseen = isUnseen(key, mine, theirs);
     if (unseen && rules.keep(Rule.INSTALL_SKIPS)) {
       tx.skip(key);
     }

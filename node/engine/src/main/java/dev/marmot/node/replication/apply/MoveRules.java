@@ -7,7 +7,6 @@ import dev.marmot.node.replication.order.ProtocolRules.Rule;
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
-import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowMove;
@@ -39,10 +38,7 @@ final class MoveRules {
    * @param own whether this very file has the rows under their old keys
    */
   void apply(List<Moved> moved, ChangeSet changes, boolean own, long position) {
-    Consumer<RowImage> uncovered =
-        tx.merging().filter(MergeTarget::usesMirror).isPresent()
-            ? image -> new Follower(tx, window, changes.origin()).uncover(image, position)
-            : this::comeBack;
+    Consumer<RowImage> uncovered = image -> defer(tx.row(image), position);
     List<RowMove> moves = new ArrayList<>(moved.size());
     for (Moved row : moved) {
       RowImage from = row.from();
@@ -117,15 +113,19 @@ final class MoveRules {
     hidden.filter(image -> !image.tombstone()).ifPresent(uncovered);
   }
 
+  private void defer(ReplicaRow row, long position) {
+    tx.merging().orElseThrow().deferrals().defer(row, position);
+  }
+
   /** What the order log has under a key that is not pending any more. */
-  void comeBack(RowImage image) {
+  void comeBack(RowImage image, long position) {
     ReplicaRow row = tx.row(image);
     int origin = window.originOf(image);
     try {
-      if (row.colliders().isEmpty() && !KeptRowRules.awaitsParent(row, rules)) {
-        RowWrites.store(row, origin);
+      if (row.colliders().isEmpty() && !row.awaitsParent()) {
+        PlainWrites.store(row, origin);
       } else {
-        row.park(origin); // a pending row is in its way
+        defer(row, position); // a pending row is in its way
       }
     } catch (RowRefusedException e) {
       row.hold(origin, e.reason());

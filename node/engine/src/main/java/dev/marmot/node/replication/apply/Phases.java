@@ -53,12 +53,6 @@ record Phases(ApplyTransaction tx, WriterWindow window) {
         });
   }
 
-  void changePolicy(String text) {
-    Optional<MergeTarget> before = mirrored();
-    tx.merging().orElseThrow().changePolicy(text);
-    before.filter(target -> !target.usesMirror()).ifPresent(Phases::reset);
-  }
-
   /** Whether the seed counts; ask before its record is applied. */
   boolean accepts(MirrorSeed seed) {
     return mirrored().filter(it -> it.phase().acceptsSeed(seed.getAfter())).isPresent();

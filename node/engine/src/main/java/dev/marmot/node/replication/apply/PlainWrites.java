@@ -1,17 +1,20 @@
 package dev.marmot.node.replication.apply;
 
 import dev.marmot.sqlite.ApplyTransaction;
+import dev.marmot.sqlite.ApplyTransaction.WriteResult;
 import dev.marmot.sqlite.Constraints;
 import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowRefusedException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /**
  * Writes the rows that no constraint can keep out, without reading them and several at a time.
@@ -65,27 +68,50 @@ record PlainWrites(ApplyTransaction tx) {
     return false;
   }
 
-  /**
-   * @param origin named by the rows that are rejected
-   */
+  /** For tables without UNIQUE indexes. */
   void write(List<ReplicaRow> rows, int origin) {
+    write(rows, origin, other -> {});
+  }
+
+  /**
+   * The rows are one consistent state, in which two may have swapped a UNIQUE value. So those that
+   * are deleted or change such a value make room first.
+   *
+   * @param origin named by the rows that are rejected
+   * @param inTheWay removes another row that has a UNIQUE value of one of them
+   */
+  void write(List<ReplicaRow> rows, int origin, Consumer<ReplicaRow> inTheWay) {
     List<ReplicaRow> stored = new ArrayList<>(rows.size());
     for (ReplicaRow row : rows) {
       row.unhold();
-      if (!row.image().tombstone()) {
-        stored.add(row);
-        continue;
-      }
       try {
-        row.delete();
+        if (row.image().tombstone()) {
+          row.delete();
+          continue;
+        } else if (row.hasUniqueIndexes()) {
+          row.vacate();
+        }
+        stored.add(row);
       } catch (RowRefusedException e) {
         row.hold(origin, e.reason());
       }
     }
-
-    tx.writeAhead(stored);
+    stored.sort(Comparator.comparing(ReplicaRow::isWrittenLast));
+    tx.writeAhead(stored.stream().filter(it -> !it.hasUniqueIndexes()).toList());
     for (ReplicaRow row : stored) {
-      RowWrites.store(row, origin);
+      try {
+        row.colliders().forEach(inTheWay);
+        store(row, origin);
+      } catch (RowRefusedException e) {
+        row.hold(origin, e.reason());
+      }
+    }
+  }
+
+  /** Writes the image of a row, or rejects it where SQLite refuses it. */
+  static void store(ReplicaRow row, int origin) {
+    if (row.write() instanceof WriteResult.Refused refused) {
+      row.hold(origin, refused.reason());
     }
   }
 }

@@ -1,7 +1,6 @@
 package dev.marmot.node.replication.apply;
 
 import dev.marmot.node.replication.order.ChangeSet;
-import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
@@ -119,22 +118,14 @@ record Resends(ApplyTransaction tx, WriterWindow window, int self, long covered)
    * Logs the local rows that {@code verify --repair} is about to replace. The mirror cannot do
    * that: it has the right rows, whatever has happened to the file.
    */
-  void logRepaired(List<RowImage> effective, Applying applying, ProtocolRules rules) {
-    if (applying.own() || tx.merging().filter(it -> !it.isCopy()).isEmpty()) {
+  void logRepaired(List<RowImage> effective, RowStates states) {
+    if (states.applying().own() || tx.merging().filter(it -> !it.isCopy()).isEmpty()) {
       return;
     }
-    RowStates states = new RowStates(tx, window, rules, applying);
     for (RowImage sent : effective) {
       ReplicaRow row = mayBeFromVerify(sent) ? tx.row(sent) : null;
-      if (row == null || row.pending().isPresent()) {
-        continue;
-      }
-      int writer = states.race(sent, row).writer();
-      RowImage local = states.of(row, new RowState.Race(false, true, writer, null)).ordered();
-      if (local != null && !local.tombstone() && !local.sameContent(row.image())) {
-        Reason reason = sent.tombstone() ? Reason.DELETED : Reason.OVERWRITTEN;
-        int origin = applying.changes().origin();
-        tx.conflict(new Conflict(local.plain(), writer, origin, applying.position(), reason));
+      if (row != null && row.pending().isEmpty()) {
+        states.replaced(row, states.race(sent, row).writer()).forEach(tx::conflict);
       }
     }
   }

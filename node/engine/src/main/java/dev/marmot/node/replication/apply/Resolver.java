@@ -28,27 +28,15 @@ record Resolver(int origin, long position, Predicate<MergeRule> keeps) {
     /** A patch was applied to the ordered row. */
     MERGED,
     /** Its row was deleted or replaced: the ordered row stays. */
-    DROPPED,
-    /** A patch whose ordered row this node does not know. */
-    UNKNOWN
+    DROPPED
   }
 
   /**
-   * @param result the ordered row from now on; null if that is not known
+   * @param result the ordered row from now on
    * @param losses the conflict entries, at the image's position
    */
   record Resolution(
-      Effect effect,
-      RowImage sent,
-      RowState key,
-      @Nullable RowImage result,
-      List<Conflict> losses) {
-
-    /** Whether the result's UNIQUE values are those of the image. */
-    boolean claims() {
-      return effect == Effect.AS_SENT || (effect == Effect.MERGED && sent.edit().claims());
-    }
-  }
+      Effect effect, RowImage sent, RowState key, RowImage result, List<Conflict> losses) {}
 
   /**
    * The CHECK constraints of a table with counters or generated columns; a CHECK's other columns
@@ -73,9 +61,7 @@ record Resolver(int origin, long position, Predicate<MergeRule> keeps) {
     if (!isMerged(sent, key.race())) {
       return new Resolution(Effect.AS_SENT, sent, key, sent, replaced(sent, key));
     }
-    if (ordered == null) {
-      return new Resolution(Effect.UNKNOWN, sent, key, null, List.of());
-    }
+
     List<Conflict> losses = new ArrayList<>();
     RowImage effective = effective(sent, ordered, key.race().writer(), checks, losses);
     RowImage result =
@@ -96,10 +82,9 @@ record Resolver(int origin, long position, Predicate<MergeRule> keeps) {
   }
 
   /** Of whole rows, the last one wins. One that is only resent, and is equal, takes nothing. */
-  private List<Conflict> replaced(RowImage sent, RowState key) {
+  List<Conflict> replaced(RowImage sent, RowState key) {
     RowImage loser = key.ordered();
     if (!key.race().overwrites()
-        || loser == null
         || loser.tombstone()
         || (sent.resent() && sent.sameContent(loser))) {
       return List.of();

@@ -11,13 +11,14 @@ import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.RowImage;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
  * What an accepted change set does to the rows of this node (docs/internals/protocol.md#apply).
  * Works on the primitives of one apply transaction; confined to the applier thread.
  *
- * <p>Rows of tables that merge are {@link DecidedRows}, and all others {@link WholeRows}.
+ * <p>The mirror decides about the {@link DecidedRows}, and the {@link Follower} writes the file.
  */
 public final class RowRules {
 
@@ -44,7 +45,7 @@ public final class RowRules {
     this.self = self;
     this.file = file;
     this.rules = rules;
-    this.kept = new KeptRowRules(tx, rules);
+    this.kept = new KeptRowRules(tx);
     this.inserted = new InsertedKeys(tx);
   }
 
@@ -77,7 +78,7 @@ public final class RowRules {
     inserted.add(changes);
     changes.rows().forEach(image -> tx.keyUsed(image, true));
     forgetSeenMoves(changes);
-    tx.merging().ifPresent(target -> target.ownApplied(changes.maxSeq(), changes.newest().seq()));
+    tx.merging().ifPresent(target -> target.ownApplied(changes.maxSeq()));
   }
 
   /** An origin names the rows that moved up to its base as all do. */
@@ -158,24 +159,26 @@ public final class RowRules {
     if (!own) {
       tx.expect(changes.rows());
     }
-    WholeRows whole = new WholeRows(tx, window, rules, applying, resends);
+    List<RowImage> undecided = new ArrayList<>();
     DecidedRows decided = new DecidedRows(tx, window, applying);
     for (RowImage row : changes.rows()) {
       noteKey(row, applying);
       if (!decided.add(row)) {
-        whole.resolve(row);
+        undecided.add(row);
       }
     }
     if (own) {
-      tx.merging().ifPresent(target -> target.ownApplied(changes.maxSeq(), changes.newest().seq()));
+      tx.merging().ifPresent(target -> target.ownApplied(changes.maxSeq()));
     }
-    whole.removeOrphans();
+
     decided.decide(rules, resends, slot);
-    List<RowImage> effective = decided.effective(whole.effective());
-    resends.logRepaired(effective, applying, rules);
+    List<RowImage> effective = decided.effective(undecided);
+    RowStates states = new RowStates(tx, window, rules, applying);
+    resends.logRepaired(effective, states);
+    new Follower(tx, window, self).take(undecided, states, resends);
     addWriters(changes, effective, position, slot);
     decided.writers(slot).forEach(this::addWriter);
-    whole.write();
+
     decided.follow(self);
     if (own && changes.rows().stream().anyMatch(RowImage::isTransient)) {
       // Keys that the capture has left out are settled, too.
@@ -184,8 +187,7 @@ public final class RowRules {
     }
     tx.forEachWaiting(changes.origin(), kept::retry);
     applied += changes.rows().size();
-    return new Placed(
-        changes.with(decided.ordered(whole.ordered())), placed.moved(), placed.evicted());
+    return new Placed(changes.with(decided.ordered(undecided)), placed.moved(), placed.evicted());
   }
 
   private void noteKey(RowImage image, Applying applying) {
@@ -209,7 +211,7 @@ public final class RowRules {
   /** After the last record of a transaction: deferred rows whose obstacle is gone are stored. */
   public void finish() {
     inserted.write();
-    kept.rejudgeParked();
+
     if (tx.merging().filter(target -> target.deferrals().mayExist()).isPresent()) {
       new Follower(tx, window, self).retryIfDue(applied);
     }

@@ -8,10 +8,9 @@ import org.jspecify.annotations.Nullable;
  * What a node knows of one key when an image arrives for it. Immutable.
  *
  * @param race what other nodes have written that the image's origin had not seen
- * @param ordered the ordered row or tombstone; null if it is not known, or if there is no race
+ * @param ordered the ordered row or tombstone
  */
-record RowState(Race race, @Nullable RowImage ordered) {
-  static final RowState UNCONTENDED = new RowState(Race.NONE, null);
+record RowState(Race race, RowImage ordered) {
 
   /**
    * What the writer window says, which is the same on every node.

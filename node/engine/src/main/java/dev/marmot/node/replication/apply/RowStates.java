@@ -5,15 +5,14 @@ import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.node.replication.order.ProtocolRules.Rule;
 import dev.marmot.sqlite.ApplyTransaction;
-import dev.marmot.sqlite.ApplyTransaction.Held;
-import dev.marmot.sqlite.ApplyTransaction.Parked;
+import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.RowImage;
-import dev.marmot.sqlite.RowPatches;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -79,48 +78,31 @@ record RowStates(ApplyTransaction tx, WriterWindow window, ProtocolRules rules, 
         && sent.shape().columns().containsAll(row.image().shape().columns());
   }
 
-  RowState of(ReplicaRow row, Race race) {
-    return race.concurrent() || race.overwrites()
-        ? new RowState(race, ordered(row, race).orElse(null))
-        : RowState.UNCONTENDED;
+  /** Logs the ordered row that a whole one replaces, if its origin had not seen it. */
+  void logReplaced(ReplicaRow row, Race race) {
+    RowImage sent = row.image();
+    for (Conflict entry : race.overwrites() ? replaced(row, race.writer()) : List.<Conflict>of()) {
+      if (entry.reason() != Conflict.Reason.EQUAL
+          || !window.repeated().repeats(changes(), sent, applying.position())) {
+        tx.conflict(entry.onlyIfWrittenIn(window.forgotten(changes(), sent)));
+      }
+    }
   }
 
-  private Optional<RowImage> ordered(ReplicaRow row, Race race) {
-    boolean pending = row.pending().isPresent();
-    Optional<RowImage> kept = row.parked().map(Parked::image).or(() -> row.held().map(Held::image));
-    if (kept.isPresent() || tx.merging().isEmpty()) {
-      return kept.map(it -> tx.row(it).image().content()).or(pending ? row::hidden : row::stored);
-    }
-    if (pending || target().deferrals().contains(row)) {
-      return target()
-          .ordered(row)
-          .or(() -> Resolver.isMerged(row.image(), race) ? estimate(row) : Optional.empty());
-    }
-    // Under a key that was cancelled, this file has the node's own patch already.
-    boolean unknown =
-        race.concurrent() && (target().isCopy() ? target().isLeftOut(row) : applying.own());
-    return unknown ? Optional.empty() : Optional.of(row.stored().orElse(row.image().keyOnly()));
-  }
-
-  /**
-   * The ordered row as far as its counters are known. In other columns the pending writes are going
-   * to replace its values, and the patch's former values keep it from logging a conflict with them.
-   */
-  private Optional<RowImage> estimate(ReplicaRow row) {
-    if (!target().isUntouched(row)) {
-      return Optional.empty();
-    }
-    RowImage patch = row.image();
-    return target()
-        .withoutIncrements(row)
-        .filter(it -> it.shape().equals(patch.shape()) && !patch.tombstone())
-        .map(it -> RowPatches.withFormerValues(it, patch));
+  /** The entry of the row that a whole one replaces in this file; none if that is not known. */
+  List<Conflict> replaced(ReplicaRow row, int writer) {
+    boolean shadows =
+        row.held().isEmpty() && (row.pending().isPresent() || target().deferrals().contains(row));
+    Resolver resolver = new Resolver(changes().origin(), applying.position(), target()::keeps);
+    Race race = new Race(false, true, writer, null);
+    return (shadows ? target().ordered(row) : Optional.of(Decider.ordered(tx, row)))
+        .map(ordered -> resolver.replaced(row.image(), new RowState(race, ordered)))
+        .orElse(List.of());
   }
 
   /** Null if the row is not merged, or cannot violate a CHECK by that. */
   Resolver.@Nullable Checks checks(ReplicaRow row, RowState key) {
-    if (key.ordered() == null
-        || !Resolver.isMerged(row.image(), key.race())
+    if (!Resolver.isMerged(row.image(), key.race())
         || !target().keeps(MergeRule.SUMS_ARE_CHECKED)) {
       return null;
     }

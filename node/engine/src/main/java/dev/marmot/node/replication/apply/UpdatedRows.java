@@ -12,20 +12,22 @@ import java.util.Optional;
 
 /**
  * The rule {@code keep}: an update keeps its row against a concurrent delete, whichever is ordered
- * first. Confined to one change set.
+ * first. Under {@code overwrite}, the write that is ordered last stays. Confined to one change set.
  */
 record UpdatedRows(MergeTarget target, Draft draft, RowHistory history, Applying applying) {
   /**
-   * Whether an update is to have an effect although an application has deleted its row. Once the
-   * row is back, so does a change of its key or a delete, which {@link #decide} may still undo.
+   * Whether an update is to have an effect although an application has deleted or replaced its row.
+   * Once the row is back, so does a change of its key or a delete, which {@link #decide} may still
+   * undo.
    */
-  boolean outlastsDelete(RowImage update, RowImage ordered, WriterEntry replacer) {
-    return replacer.sort() == WriterEntry.Sort.DELETED
+  boolean outlasts(RowImage update, RowImage ordered, WriterEntry replacer) {
+    String table = update.table();
+    return (target.overwrites(table)
+            || (replacer.sort() == WriterEntry.Sort.DELETED && target.keepsUpdatedRows(table)))
         && replacer.origin() != 0
         && !(update.tombstone() && ordered.tombstone())
         && !update.resent()
         && !(update.edit().isPatch() && update.edit().former().isEmpty())
-        && target.keepsUpdatedRows(update.table())
         && (!ordered.tombstone()
             || history
                 .departure(update)
@@ -41,11 +43,13 @@ record UpdatedRows(MergeTarget target, Draft draft, RowHistory history, Applying
    */
   void decide(Resolution one, Change change, Optional<Event> gone) {
     Race race = one.key().race();
-    if (!race.concurrent() || !target.keepsUpdatedRows(change.former().table())) {
+    String table = change.former().table();
+    boolean keeps = target.keepsUpdatedRows(table);
+    if (!race.concurrent() || !(keeps || target.overwrites(table))) {
       return;
     }
     RowImage key = change.former().keyOnly();
-    if (change.wanted().tombstone() && race.overwrites()) {
+    if (keeps && change.wanted().tombstone() && race.overwrites()) {
       draft.log(change, key, Reason.DELETED, race.writer(), Optional.empty());
       draft.set(change, change.former());
     } else if (change.isNew() && gone.filter(it -> !it.kind().isOfOrigin()).isPresent()) {

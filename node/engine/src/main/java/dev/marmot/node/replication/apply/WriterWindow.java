@@ -122,12 +122,6 @@ public final class WriterWindow {
     return last != null && last.sort() == WriterEntry.Sort.INSERTED ? last.position() : -1;
   }
 
-  /** Whether both keys were last inserted within the window, the first one not later. */
-  boolean insertedInOrder(RowImage first, RowImage second) {
-    long firstAt = insertedAt(first.keyHash(), -1, 0, 0);
-    return firstAt >= 0 && insertedAt(second.keyHash(), -1, 0, 0) >= firstAt;
-  }
-
   /** The origin that wrote the row last; 0 if it is not known. */
   int originOf(RowImage row) {
     WriterEntry writer = lastWriter(row.keyHash());

@@ -104,8 +104,6 @@ public record ProtocolRules(int windowKeys, int pieceBytes, int chunkBytes, Set<
     PASS_OVER_UNREADABLE,
     /** A record of an origin that never opened an epoch has no effect. */
     RECORDS_OF_MEMBERS,
-    /** An own change set settles a key only when no newer local write of it exists. */
-    SETTLE_BY_MAX_SEQ,
     /** An image that its origin kept a foreign one away from counts as concurrent. */
     OVER,
     /** A new row leaves the key that SQLite chose if another node has given it, too. */
@@ -124,28 +122,14 @@ public record ProtocolRules(int windowKeys, int pieceBytes, int chunkBytes, Set<
     INSTALL_MOVES,
     /** Every node keeps a row that a concurrent write replaces. */
     CONFLICTS_EVERYWHERE,
-    /** What the order log puts under a pending key is remembered: it may lose as a row does. */
-    HIDDEN_IS_REMEMBERED,
-    /** What the order log has under a pending key is displaced as rows are. */
-    HIDDEN_IS_DISPLACED,
     /** An install remembers what the snapshot has under pending keys. */
     INSTALL_HIDES,
     /** A node takes from the others what its conflict log lacks. */
     LEARN_CONFLICTS,
-    /** An image that is kept away from a pending key displaces other rows all the same. */
-    SKIPPED_DISPLACES,
-    /** Parked images are displaced as rows are. */
-    PARKED_IS_DISPLACED,
-    /** A parked image whose key has become pending gives way. */
-    PARKED_GIVES_WAY,
-    /** The rows of a change set make room for each other before they are written. */
-    MAKE_ROOM_FIRST,
     /** An own change set waits in memory only if it changes no row when it is applied. */
     ECHOES_CHANGE_NOTHING,
     /** An install marks pending keys whose newest foreign image was not seen. */
     INSTALL_SKIPS,
-    /** Rows of a snapshot that collide with pending ones are parked. */
-    INSTALL_PARKS,
     /** A term has an effect only if it follows the present one. */
     TERMS_FOLLOW,
     /** A term ends the epoch of each node that it fences. */
@@ -170,8 +154,6 @@ public record ProtocolRules(int windowKeys, int pieceBytes, int chunkBytes, Set<
     KEYS_FOLLOW,
     /** So does one that is not sent yet. */
     PENDING_KEYS_FOLLOW,
-    /** Rows of other nodes that hold a key wait while a new local row stands under it. */
-    CHILDREN_WAIT,
     /** SQLite chooses no key that another node has used, also where that row is not stored. */
     USED_KEYS_ARE_SKIPPED,
     /** What references a row that loses its supplied key to another goes to the conflict log. */
@@ -212,7 +194,7 @@ public record ProtocolRules(int windowKeys, int pieceBytes, int chunkBytes, Set<
 
     /** Those by which the state machine decides about rows. */
     public static Set<Rule> ofRows() {
-      return EnumSet.range(SETTLE_BY_MAX_SEQ, INSTALL_PARKS);
+      return EnumSet.range(OVER, INSTALL_SKIPS);
     }
 
     /** Those that matter only where tables have key blocks. */

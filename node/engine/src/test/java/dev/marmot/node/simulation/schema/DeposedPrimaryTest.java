@@ -295,7 +295,7 @@ final class DeposedPrimaryTest {
         .containsExactlyInAnyOrder("1:ann", rule ? "2:bob" : "100:bob", "101:unsent", "102:too");
     assertThat(node(1).conflicts())
         .extracting(entry -> entry.conflict().reason())
-        .containsExactly(rule ? Conflict.Reason.ROLLED_BACK : Conflict.Reason.DISPLACED);
+        .isEqualTo(rule ? List.of(Conflict.Reason.ROLLED_BACK) : List.of());
   }
 
   @Test
