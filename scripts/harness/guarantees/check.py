@@ -62,7 +62,8 @@ history must be that of a single server. The faults are processes, operations (h
     made.add_argument("--recovery", type=float, default=120, metavar="SECONDS",
                       help="replication counts as hung if it has not resumed so long after a fault (%(default)s)")
     made.add_argument("--short", action="store_true", help="only the basic faults of processes, and no feed")
-    made.add_argument("--other-version", metavar="LAUNCHER", help="nodes also change to this `marmot`, and back")
+    made.add_argument("--other-version", metavar="LAUNCHER",
+                      help="nodes also change to this `marmot` of the same format, and back")
     made.add_argument("--report", metavar="NAME",
                       help="write pages of this name, in Markdown and HTML, and the history for Elle")
     made.add_argument("--plant", nargs="+", metavar="RULE",

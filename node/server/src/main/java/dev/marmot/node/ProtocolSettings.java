@@ -8,6 +8,7 @@ import dev.marmot.node.replication.SchemaHold;
 import dev.marmot.node.replication.apply.ApplierOptions;
 import dev.marmot.node.replication.origin.OriginOptions;
 import dev.marmot.node.start.Startup.Prepared;
+import dev.marmot.node.upgrade.StoredEntries;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.RaftOptions;
@@ -33,6 +34,7 @@ record ProtocolSettings(NodeConfig config, Prepared prepared) {
     if (config.replication().schema() == SchemaMode.HOLD) {
       replicator.hold(SchemaHold.of(prepared.store().schema()));
     }
+    replicator.chunks().convertWith(StoredEntries::convert);
     replicator.appliedAtStart(prepared.applied());
     if (prepared.rowsInDoubt()) {
       replicator.doubtRows();

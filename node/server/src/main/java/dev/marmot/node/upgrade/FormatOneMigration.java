@@ -29,6 +29,9 @@ import java.util.OptionalLong;
  */
 final class FormatOneMigration {
 
+  /** Format 1 counted epochs without a drawn part, so they are all below the first count. */
+  static final long LAST_EPOCH = EpochNumber.ending(0) - 1;
+
   private final NodeConfig config;
   private final NodeDirectory directory;
 
@@ -97,10 +100,7 @@ final class FormatOneMigration {
             : FormatOneEpoch.getDefaultInstance();
     if (old.getFormat() == 1) {
       OpenedEpochs.Builder epochs =
-          OpenedEpochs.newBuilder()
-              .setFormat(3)
-              .setSince(EpochNumber.LAST_OF_FORMAT_ONE)
-              .addOpened(old.getEpoch());
+          OpenedEpochs.newBuilder().setFormat(3).setSince(LAST_EPOCH).addOpened(old.getEpoch());
       DurableFile.write(file, epochs.build().toByteArray());
     }
   }

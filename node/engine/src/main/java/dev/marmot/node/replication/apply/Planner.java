@@ -9,7 +9,6 @@ import dev.marmot.node.replication.order.ChunkIndex;
 import dev.marmot.node.replication.order.Continuations;
 import dev.marmot.node.replication.order.EntryBuilder;
 import dev.marmot.node.replication.order.EntryParser;
-import dev.marmot.node.replication.order.EpochNumber;
 import dev.marmot.node.replication.order.Floors;
 import dev.marmot.node.replication.order.OrderState;
 import dev.marmot.node.replication.order.ProtocolRules;
@@ -29,7 +28,6 @@ import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.codec.ChangeSetCodec;
 import dev.marmot.sqlite.codec.CodecException;
 import dev.marmot.sqlite.codec.FrameSize;
-import dev.marmot.sqlite.upgrade.FormatOneKeys;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -292,26 +290,20 @@ public final class Planner {
     return IntStream.range(0, record.getChunks()).allMatch(i -> chunks.has(id, i));
   }
 
-  private static ChangeSet changeSet(ChangeSetId id, Record record, Load load) {
+  private ChangeSet changeSet(ChangeSetId id, Record record, Load load) {
     return new ChangeSet(
         id,
         record.getMaxSeq(),
         new LogRow(record.getNewestSeq(), record.getMark()),
         record.getFile(),
         record.getBase(),
-        withPresentHashes(id, load.rows()),
+        chunks.conversion().convert(id, load.rows()),
         load.schema(),
         record.getCapturedMillis(),
         record.getUnfinished(),
         record.getChecksumsList(),
         record.getKeys(),
         record.getDeferred());
-  }
-
-  private static List<RowImage> withPresentHashes(ChangeSetId id, List<RowImage> rows) {
-    return id.epoch() > EpochNumber.LAST_OF_FORMAT_ONE
-        ? rows
-        : rows.stream().map(FormatOneKeys::convert).toList();
   }
 
   private record Load(List<SchemaPart> schema, List<RowImage> rows) {}

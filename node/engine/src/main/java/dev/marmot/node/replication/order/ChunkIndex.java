@@ -7,6 +7,7 @@ import dev.marmot.raft.LogId;
 import dev.marmot.raft.LogPosition;
 import dev.marmot.raft.OrderedLogs;
 import dev.marmot.sqlite.ReplicaState;
+import dev.marmot.sqlite.RowImage;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -30,6 +31,13 @@ public final class ChunkIndex {
   private final Outlines outlines = new Outlines();
   private final Set<Hold> holds = ConcurrentHashMap.newKeySet();
   private volatile @Nullable ReplicaState mirror;
+  private volatile Conversion conversion = (id, rows) -> rows;
+
+  /** Gives the stored rows of a change set the form that this version writes. Thread-safe. */
+  @FunctionalInterface
+  public interface Conversion {
+    List<RowImage> convert(ChangeSetId id, List<RowImage> stored);
+  }
 
   /**
    * @param state the committed bookkeeping: chunks of settled change sets are dropped on sight
@@ -37,6 +45,15 @@ public final class ChunkIndex {
   public ChunkIndex(Supplier<ReplicaState> state, ProtocolRules rules) {
     this.state = state;
     this.rules = rules;
+  }
+
+  /** Call it before the logs are read, if they can hold entries of a former format. */
+  public void convertWith(Conversion stored) {
+    conversion = stored;
+  }
+
+  public Conversion conversion() {
+    return conversion;
   }
 
   /** Notes the chunks of a committed entry of a data shard. Called in index order per shard. */

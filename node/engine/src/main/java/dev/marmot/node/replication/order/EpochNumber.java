@@ -9,9 +9,6 @@ package dev.marmot.node.replication.order;
 public final class EpochNumber {
   private static final int DRAWN_BITS = 32;
 
-  /** Format 1 counted epochs without a drawn part, so they are all below the first count. */
-  public static final long LAST_OF_FORMAT_ONE = (1L << DRAWN_BITS) - 1;
-
   private EpochNumber() {}
 
   /** The epoch with the next count. */
