@@ -9,7 +9,7 @@ from typing import Callable
 
 from .. import command
 from ..node import SCRIPTS
-from . import directory_mode, fixture, format_one, modes, together
+from . import busy_row, directory_mode, fixture, format_one, modes, together
 
 # By the format that each writes.
 RELEASES = {1: "a5c660d", 2: "3d83bddd", 3: "1ab7b357", 4: "0d202c14", 5: "fba1ef9d", 6: "c1b63466"}
@@ -19,8 +19,9 @@ MODES: dict[str, Callable[[str, str], None]] = {
 # By format.
 SCENARIOS: dict[int, dict[str, Callable[[str, str], None]]] = {
     1: {"all": format_one.check}, 2: {"all": together.check}, 3: {"all": together.check},
-    4: {"all": together.check, "directory": directory_mode.check, "long-names": directory_mode.check_long_names},
-    5: MODES, 6: MODES}
+    4: {"all": together.check, "directory": directory_mode.check, "long-names": directory_mode.check_long_names,
+        "busy-row": busy_row.check},
+    5: MODES, 6: MODES | {"busy-row": busy_row.check}}
 FIXTURES = {3: ["all", "primary"]} | {number: ["all", "primary", "directory", "init"] for number in (4, 5, 6)}
 
 
@@ -75,7 +76,7 @@ Applications write meanwhile. A half upgraded cluster must say what to do. Print
 Exit code 0: all nodes have the rows of a plain SQLite file, and no conflict, rejected row or file was lost.""")
     parser.add_argument("commit", nargs="?", help=f"{', '.join(RELEASES.values())}, or a later commit")
     parser.add_argument("--launcher", help="runs that commit, which is then not built")
-    parser.add_argument("names", nargs="*", help=f"only these of {', '.join(MODES)} and long-names;"
+    parser.add_argument("names", nargs="*", help=f"only these of {', '.join(MODES)}, busy-row and long-names;"
                                                  f" with --fixture, one of {', '.join(FIXTURES[4])}")
     parser.add_argument("--fixture", metavar="FILE", help="upgrade nothing; pack the stopped cluster for the tests")
     options = parser.parse_args()

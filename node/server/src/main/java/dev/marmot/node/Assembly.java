@@ -47,6 +47,7 @@ import dev.marmot.node.start.Startup;
 import dev.marmot.node.start.Startup.Prepared;
 import dev.marmot.node.start.Version;
 import dev.marmot.node.upgrade.FormatOneCopy;
+import dev.marmot.node.upgrade.FormerMirror;
 import dev.marmot.node.upgrade.Upgrade;
 import dev.marmot.node.verify.LeftOutRows;
 import dev.marmot.node.verify.RegularVerify;
@@ -114,12 +115,13 @@ final class Assembly {
   NodeControl assemble(Consumer<String> progress) throws IOException {
     Claim claim = parts.add(Claim.of(config));
     NodeDirectory directory = claim.directory();
-    NodeMirror.announce(config, directory.identity().map(NodeIdentity::getFormat).orElse(0));
+
     new Upgrade(config, directory).run(progress);
     Prepared prepared = new Startup(config, directory, progress).prepare();
     progress.accept("opening the raft logs");
     SqliteReplicaStore store = parts.add(prepared.store());
     NodeIdentity identity = Identities.withEncoding(prepared.identity(), store.charset());
+    FormerMirror.make(config, identity.getCluster(), store);
 
     LateParts late = new LateParts();
     ConflictSharing sharing =

@@ -9,12 +9,12 @@ import java.util.function.Consumer;
  * The writers that one transaction adds, as one value: most have one key, and a row of the table
  * for each would take most of the time for which the transaction holds the write lock.
  */
-final class WriterEntries {
+public final class WriterEntries {
   private static final int HEADER = 2 * Long.BYTES + 3 * Integer.BYTES;
 
   private WriterEntries() {}
 
-  static byte[] encode(List<WriterEntry> entries) {
+  public static byte[] encode(List<WriterEntry> entries) {
     int keys = entries.stream().mapToInt(entry -> entry.keyHashes().length).sum();
     ByteBuffer bytes = ByteBuffer.allocate(entries.size() * HEADER + keys * Long.BYTES);
     for (WriterEntry entry : entries) {
@@ -27,7 +27,7 @@ final class WriterEntries {
     return bytes.array();
   }
 
-  static void decode(byte[] value, Consumer<WriterEntry> visitor) {
+  public static void decode(byte[] value, Consumer<WriterEntry> visitor) {
     ByteBuffer bytes = ByteBuffer.wrap(value);
     while (bytes.hasRemaining()) {
       long position = bytes.getLong();

@@ -60,7 +60,7 @@ public final class Mirror implements FeedStore, AutoCloseable {
 
   private final Spool spool;
   private final FormerRows former;
-  private final long decidesAfter;
+
   private final boolean omitsIndexes;
 
   private final Path file;
@@ -79,8 +79,7 @@ public final class Mirror implements FeedStore, AutoCloseable {
     Statements.execute(connection, "PRAGMA main.journal_size_limit=" + WAL_BYTES);
     Spool.create(connection);
     FormerRows.create(connection);
-    this.decidesAfter =
-        Waiting.immediately(connection, "open the mirror", () -> beginDecisions(connection));
+    Decisions.create(connection);
     EstimatedKeys.add(connection);
     this.estimates = EstimatedKeys.anyIn(connection);
     RowEvents.create(connection);
@@ -99,26 +98,6 @@ public final class Mirror implements FeedStore, AutoCloseable {
     this.cutter = new PieceCutter(-1, 0, 0, this::spool);
     syncEachCommit(true);
     keepFormerRows(true);
-  }
-
-  /** Notes the position up to which a snapshot or an earlier release has stored no decisions. */
-  private static long beginDecisions(Connection connection) throws SQLException {
-    boolean decided =
-        Statements.number(connection, "SELECT 1 FROM sqlite_schema WHERE name='__marmot__decision'")
-            != 0;
-    if (!decided) {
-      Statements.execute(connection, "DROP TABLE IF EXISTS __marmot__decision_floor");
-    }
-    Statements.execute(
-        connection,
-        "CREATE TABLE IF NOT EXISTS __marmot__decision_floor AS SELECT position FROM __marmot_state");
-    Decisions.create(connection);
-    return Statements.number(connection, "SELECT position FROM __marmot__decision_floor");
-  }
-
-  /** A file cannot follow it to this position or an earlier one, for want of decisions. */
-  public long decidesAfter() {
-    return decidesAfter;
   }
 
   /**
@@ -173,14 +152,18 @@ public final class Mirror implements FeedStore, AutoCloseable {
     return copy.store().unknown().size();
   }
 
-  /** Notes durably in a sealed copy that its rows are estimated, before it is opened. */
-  public static void noteSeed(Path file, Seed seed, long[] pendingKeys) {
+  /**
+   * Notes durably in a sealed copy which of its rows are estimated, before it is opened.
+   *
+   * @param seed empty if the copy only supplies before-images
+   */
+  public static void noteEstimates(Path file, Optional<Seed> seed, long[] keyHashes) {
     try (Connection copy = OrderedCopy.connect(file)) {
       Statements.execute(copy, "PRAGMA main.synchronous=FULL");
       Statements.execute(copy, "BEGIN");
       Seed.create(copy);
-      Seed.save(copy, Optional.of(seed));
-      EstimatedKeys.add(copy, pendingKeys);
+      Seed.save(copy, seed);
+      EstimatedKeys.add(copy, keyHashes);
       Statements.execute(copy, "COMMIT");
     } catch (SQLException e) {
       throw SqliteReplicationException.cannot("make a mirror of " + file, e);

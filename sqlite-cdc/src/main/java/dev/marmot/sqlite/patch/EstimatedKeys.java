@@ -6,9 +6,9 @@ import java.sql.Connection;
 import java.sql.SQLException;
 
 /**
- * The keys that were pending when a mirror was seeded. Its rows under them already have the pending
- * writes, so as before-images they would hide those writes. Confined to the thread of its
- * connection.
+ * The pending keys whose ordered rows were unknown when a mirror was seeded. Its rows under them
+ * already have the pending writes, so as before-images they would hide those writes. Confined to
+ * the thread of its connection.
  */
 public final class EstimatedKeys {
   private final Query any;

@@ -7,9 +7,12 @@ import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.codec.CodecException;
 import dev.marmot.sqlite.db.SqliteReplicationException;
+import dev.marmot.sqlite.schema.NameIds;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -125,17 +128,29 @@ public final class MirrorLink {
   /** See {@link MirrorRows#beforeImage}. The read transaction lasts until {@link #release}. */
   @Nullable RowImage find(long table, RowImage key, long position) {
     keeper.catchUp(position);
+    RowImage found;
     synchronized (this) {
       MirrorRows reader = rows;
-      return reader == null
-          ? withoutMirror(key)
-          : unlessDamaged(() -> reader.beforeImage(table, key, position));
+      found = reader == null ? null : unlessDamaged(() -> reader.beforeImage(table, key, position));
     }
+    return found == null ? keeper.logged(key.keyHash()) : found;
   }
 
-  /** The ordered row at the file's position, as far as the order log tells it; else null. */
-  public @Nullable RowImage withoutMirror(RowImage key) {
-    return keeper.logged(key.keyHash());
+  /** The {@linkplain MirrorRows#beforeImage before-images} that the mirror has of these keys. */
+  public List<RowImage> beforeImages(List<RowImage> keys, long position) {
+    try (MirrorRows reader = openReader(position)) {
+      List<RowImage> found = new ArrayList<>();
+      for (RowImage key : keys) {
+        RowImage row =
+            reader == null ? null : reader.beforeImage(NameIds.table(key.shape()), key, position);
+        if (row != null) {
+          found.add(row);
+        }
+      }
+      return found;
+    } catch (SQLException e) {
+      throw SqliteReplicationException.cannot("read the mirror", e);
+    }
   }
 
   /** See {@link MirrorRows#find}, for a {@link #reader}. */
@@ -208,10 +223,21 @@ public final class MirrorLink {
 
   /** Call before a change set is sent. */
   public void sending(long afterSeq, CapturedChanges changes) {
+    store(afterSeq, changes.maxSeq(), changes.base(), changes.rows());
+  }
+
+  /** Adds a change set of this file from the order log, unless the outbox has it. */
+  public void ordered(long afterSeq, long maxSeq, long base, List<RowImage> images) {
+    if (!forEachSent(afterSeq, maxSeq, (row, position, seq) -> {})) {
+      store(afterSeq, maxSeq, base, images);
+    }
+  }
+
+  private void store(long afterSeq, long maxSeq, long base, List<RowImage> images) {
     synchronized (outboxLock) {
       try {
         if (outbox != null) {
-          outbox.add(afterSeq, changes, durableSeq);
+          outbox.add(afterSeq, maxSeq, base, images, durableSeq);
         }
       } catch (SQLException e) {
         damaged(e);

@@ -1,6 +1,5 @@
 package dev.marmot.sqlite.patch;
 
-import dev.marmot.sqlite.CapturedChanges;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.codec.ChangeSetCodec;
 import dev.marmot.sqlite.db.DatabaseFile;
@@ -58,8 +57,9 @@ final class Outbox implements AutoCloseable {
    *
    * @param durable the application's file keeps the change sets up to here through a power loss
    */
-  void add(long afterSeq, CapturedChanges changes, long durable) throws SQLException {
-    byte[] images = ChangeSetCodec.encode(changes.rows());
+  void add(long afterSeq, long maxSeq, long base, List<RowImage> rows, long durable)
+      throws SQLException {
+    byte[] images = ChangeSetCodec.encode(rows);
     var unused =
         Waiting.immediately(
             connection,
@@ -67,9 +67,9 @@ final class Outbox implements AutoCloseable {
             () -> {
               trim.bind(1, 0).bind(2, durable).update();
               trim.bind(1, afterSeq + 1).bind(2, Long.MAX_VALUE).update();
-              return add.bind(1, changes.maxSeq())
+              return add.bind(1, maxSeq)
                   .bind(2, afterSeq)
-                  .bind(3, changes.base())
+                  .bind(3, base)
                   .bind(4, images)
                   .updateOnce();
             });

@@ -13,6 +13,7 @@ import dev.marmot.sqlite.patch.MirrorLink;
 import dev.marmot.sqlite.patch.MirrorRows;
 import dev.marmot.sqlite.patch.StoredPhase;
 import dev.marmot.sqlite.patch.TableFit;
+import dev.marmot.sqlite.schema.NameIds;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -59,17 +60,15 @@ final class OrderedRows implements AutoCloseable {
 
   /** The row or a tombstone; null if it is not known. */
   @Nullable RowImage find(TableSchema table, RowImage key) {
-    MigratedTable declared = schema.tables().get(table.identity());
-    if (rows == null || declared == null) {
-      return null;
-    }
-
-    return fits.computeIfAbsent(declared.id(), id -> new TableFit(key.shape(), declared))
-        .apply(mirror.find(rows, declared.id(), key, position));
+    return rows == null ? null : fitted(key, mirror.find(rows, table.identity(), key, position));
   }
 
-  MirrorLink link() {
-    return mirror;
+  /** An ordered row in the columns that the copy has for its key; null if it does not fit. */
+  @Nullable RowImage fitted(RowImage key, @Nullable RowImage row) {
+    MigratedTable declared = schema.tables().get(NameIds.table(key.shape()));
+    return declared == null
+        ? null
+        : fits.computeIfAbsent(declared.id(), id -> new TableFit(key.shape(), declared)).apply(row);
   }
 
   @Override

@@ -2,19 +2,21 @@ package dev.marmot.sqlite.snapshot;
 
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.RowKey;
+import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.apply.TableWriter;
 import dev.marmot.sqlite.apply.WriteSide;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.patch.LogView;
 import dev.marmot.sqlite.patch.LoggedWrites;
 import dev.marmot.sqlite.patch.MergePolicy;
-import dev.marmot.sqlite.patch.MirrorLink;
 import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.table.RowReader;
 import dev.marmot.sqlite.table.RowReader.StoredRow;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -23,17 +25,19 @@ import org.jspecify.annotations.Nullable;
  * copy. Confined to one thread.
  */
 final class OwnRows implements AutoCloseable {
+  private static final int PAGE_KEYS = 1_000;
+
   private final CopyKind kind;
-  private final MirrorLink link;
+  private final WriteSide copy;
   private final StoreOptions options;
   private final LoggedWrites writes;
   private final Map<Long, RowReader> firstRows = new HashMap<>();
 
   /** Call in the copy's transaction, before any row is removed. */
-  OwnRows(CopyKind kind, WriteSide copy, ReplicaState state, StoreOptions options, MirrorLink link)
+  OwnRows(CopyKind kind, WriteSide copy, ReplicaState state, StoreOptions options)
       throws SQLException {
-    this.link = link;
     this.kind = kind;
+    this.copy = copy;
     this.options = options;
     Connection connection = copy.connection();
     this.writes =
@@ -42,6 +46,60 @@ final class OwnRows implements AutoCloseable {
             state,
             MergePolicy.load(connection).orElse(MergePolicy.OVERWRITE),
             options);
+  }
+
+  /** Stores in a seed, as shadowed rows, what {@link CopyKind#known} has under its pending keys. */
+  void learn(OrderedRows ordered) throws SQLException {
+    if (kind.use() != CopyKind.Use.SEED) {
+      return;
+    }
+    Map<Long, RowImage> page = new HashMap<>();
+    copy.pending()
+        .forEach(
+            (id, canonical, seq) -> {
+              TableWriter table = copy.tables().withId(id);
+              if (table == null
+                  || copy.kept()
+                      .hidden()
+                      .get(new RowKey(table.schema().name(), canonical))
+                      .isPresent()) {
+                return;
+              }
+              List<SqliteValue> values =
+                  copy.changeLog().keyAt(seq, RowReader.keyArity(table.schema()));
+              RowImage key =
+                  new RowImage(
+                      table.schema().shape(),
+                      values,
+                      List.of(),
+                      true,
+                      false,
+                      table.keys().keyHash(canonical));
+              if (!values.contains(SqliteValue.Null.NULL)
+                  && !writes.isCreated(key)
+                  && copy.kept().held().get(key.table(), key.keyHash()).isEmpty()) {
+                page.put(key.keyHash(), key);
+              }
+              if (page.size() == PAGE_KEYS) {
+                learn(page, ordered);
+              }
+            });
+    learn(page, ordered);
+  }
+
+  private void learn(Map<Long, RowImage> page, OrderedRows ordered) throws SQLException {
+    if (page.isEmpty()) {
+      return;
+    }
+    for (RowImage known : kind.known().find(List.copyOf(page.values()))) {
+      RowImage key = page.remove(known.keyHash());
+      RowImage row = key == null ? null : ordered.fitted(key, known.content());
+      TableWriter table = row == null ? null : copy.tables().named(row.table());
+      if (row != null && table != null) {
+        copy.kept().hidden().add(table.rowKey(row.key()), row);
+      }
+    }
+    page.clear();
   }
 
   /** The row or a tombstone; null if it is not known. Call while the copy has the local row. */
@@ -56,10 +114,7 @@ final class OwnRows implements AutoCloseable {
     if (kind.use() != CopyKind.Use.SEED) {
       return null;
     }
-    RowImage logged = link.withoutMirror(key);
-    if (logged != null && logged.shape().equals(key.shape())) {
-      return logged;
-    }
+    kind.estimated().accept(key.keyHash());
     StoredRow local = table.find(key.key());
     return local == null || !local.whole()
         ? key

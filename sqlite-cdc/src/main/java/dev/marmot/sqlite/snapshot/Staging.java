@@ -279,7 +279,8 @@ public final class Staging {
       LongStream.Builder resent = LongStream.builder();
       long[] leftOut;
       if (kind.becomesMirror()) {
-        try (OwnRows own = new OwnRows(kind, side, state, options, ordered.link())) {
+        try (OwnRows own = new OwnRows(kind, side, state, options)) {
+          own.learn(ordered);
           leftOut = removePending(side, false, resent, own::find);
         }
       } else {

@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.store;
 
+import dev.marmot.sqlite.KnownRows;
 import dev.marmot.sqlite.StagedReplica;
 import dev.marmot.sqlite.content.InitialContent;
 import dev.marmot.sqlite.db.SqliteReplicationException;
@@ -12,7 +13,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
 import java.util.function.LongConsumer;
-import java.util.stream.LongStream;
 
 /**
  * Copies a file whose tables merge, so that the copy becomes its mirror. Nothing may be applied to
@@ -55,11 +55,11 @@ public final class MirrorSource {
   /**
    * A copy in which the unknown rows are estimated.
    *
-   * @param pending is given the hashes of the keys that are pending in it
+   * @param estimated is given the hashes of their keys
    */
-  public Path estimated(LongConsumer pending) {
-    try (StagedReplica copy = file.get().stage(CopyKind.SEED)) {
-      LongStream.of(copy.leftOut()).forEach(pending);
+  public Path estimated(KnownRows known, LongConsumer estimated) {
+    CopyKind seed = new CopyKind(CopyKind.Use.SEED, Optional.empty(), known, estimated);
+    try (StagedReplica copy = file.get().stage(seed)) {
       return seal(copy);
     }
   }

@@ -56,6 +56,7 @@ public final class FileUpgrade {
   public static void ofMirror(Path mirror) {
     try {
       run(mirror);
+      MergeUpgrade.ofMirror(mirror);
     } catch (SqliteReplicationException e) {
       if (!(e.getCause() instanceof SQLException cause
           && DAMAGED.contains(cause.getErrorCode() & 0xff))) {

@@ -1,6 +1,8 @@
 package dev.marmot.node.mirror;
 
+import dev.marmot.sqlite.KnownRows;
 import dev.marmot.sqlite.content.InitialContent;
+import dev.marmot.sqlite.feed.Mirror;
 import dev.marmot.sqlite.schema.NameIds;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
@@ -11,6 +13,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.LongSupplier;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
@@ -109,6 +112,21 @@ public record MirrorFiles(Path directory, String prefix, Path database, LongSupp
         store.sync();
         var unused = promote(copy.get());
       }
+    }
+  }
+
+  /**
+   * Gives a file that {@linkplain dev.marmot.sqlite.MergePhase#awaitsSeed awaits a seed} a mirror
+   * for its before-images, unless it has one or the disk lacks room.
+   */
+  public void makeFormer(SqliteReplicaStore store, KnownRows known) throws IOException {
+    if (current().isEmpty() && shortage(false).isEmpty()) {
+      store.captureSchemaChange();
+      LongStream.Builder estimated = LongStream.builder();
+      Path copy = store.mirrorSource().estimated(known, estimated);
+      Mirror.noteEstimates(copy, Optional.empty(), estimated.build().toArray());
+      store.sync();
+      var unused = promote(copy);
     }
   }
 

@@ -1,51 +1,42 @@
 package dev.marmot.node.mirror;
 
+import com.google.common.base.Suppliers;
 import dev.marmot.node.mirror.OpenMirror.Standing;
-import dev.marmot.node.replication.apply.LoggedBeforeImages;
-import dev.marmot.node.replication.apply.MirrorApplier;
 import dev.marmot.node.replication.apply.MirrorGate;
 import dev.marmot.node.replication.order.ChunkIndex;
-import dev.marmot.node.replication.order.Floors;
 import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.proto.v1.Fence;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.OrderedLogs;
-import dev.marmot.sqlite.ChecksumMismatchException;
+import dev.marmot.sqlite.KnownRows;
 import dev.marmot.sqlite.MergePhase;
 import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.ReplicaState;
+import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.Snapshot;
-import dev.marmot.sqlite.StagedReplica;
-import dev.marmot.sqlite.feed.Mirror;
-import dev.marmot.sqlite.feed.Seed;
-import dev.marmot.sqlite.feed.SpoolSpan;
 import dev.marmot.sqlite.patch.MirrorLink;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
-import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Supplies the mirror and has it follow the order log (docs/internals/merging.md#the-mirror). Where
- * tables merge, the file <em>needs</em> it; otherwise only the feed and rollbacks read it, and its
- * failure never stops replication. Thread-safe.
+ * Keeps the mirror in step with the file (docs/internals/merging.md#the-mirror); {@link
+ * MirrorSupply} provides it. Where several nodes write, the file <em>needs</em> it. Otherwise only
+ * the feed and rollbacks read it, and its failure never stops replication. Thread-safe.
  *
  * <p>Invariant: while the file needs a mirror, the mirror's durable state and this node's own logs
  * reach the file's position, and that mirror has no unknown row. Without a usable mirror there is a
@@ -53,75 +44,19 @@ import org.slf4j.LoggerFactory;
  */
 public final class MirrorKeeper implements MirrorGate, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(MirrorKeeper.class);
-  private static final long MIN_SPOOL_BYTES = 16 << 20;
 
-  /** For a mirror that the file does not need, the Raft logs keep entries no longer than this. */
-  private static final Duration MAX_LAG = Duration.ofHours(1);
-
-  private static final String SEEDED =
-      "its mirror was seeded, and the order log has yet to accept it";
-  private static final String AHEAD =
-      "the former version has left its mirror ahead of its file, which catches up by a snapshot";
-
-  /** Captures wait for such a mirror. */
-  private static final Lack COMING =
-      new Lack("its mirror is being made", false, OptionalLong.empty(), 0);
-
+  private final MirrorParts parts;
   private final SqliteReplicaStore store;
-  private final OrderedLogs logs;
-  private final ChunkIndex chunks;
-  private final MirrorFiles files;
   private final MirrorUses uses;
-  private final ProtocolRules rules;
   private final MirrorLink link;
-  private final LoggedBeforeImages logged;
-  private final RetryPause pause;
-  private final MirrorView view = new MirrorView();
+  private final MirrorSupply supply;
   private final MirrorLag lag;
-
-  /** Fair, so that the applier gets its turn between two steps of the mirror's thread. */
-  private final ReentrantLock lock = new ReentrantLock(true);
-
-  private volatile @Nullable Following following;
-
-  /** Null while there is a mirror that applies. One that does not still has its before-images. */
-  private volatile @Nullable Lack lack = COMING;
 
   /** The newest position that the applier has asked for. */
   private volatile long requested = -1;
 
   /** The mirror's thread may apply one transaction after this position. */
   private volatile long runsAheadOf = -1;
-
-  /** Whether a copy of the file has lacked rows or history. Applying no rows, it gains neither. */
-  private volatile boolean fileIsInexact;
-
-  private boolean closed;
-
-  /** An open mirror, and how far it is trimmed and published. */
-  private final class Following {
-    private final OpenMirror open;
-
-    /**
-     * The change sets up to this change log row should supply the rows that it lacks or estimates.
-     */
-    private final long pendingUpTo = store.state().newestOwnSeq() + store.pendingChanges();
-
-    /** Null unless it is exact. */
-    private @Nullable SpoolSpan span;
-
-    private volatile long forgotten = -1;
-    private long goal = -1;
-    private Instant goalSince = now();
-
-    Following(OpenMirror open) {
-      this.open = open;
-    }
-
-    long position() {
-      return open.position();
-    }
-  }
 
   /**
    * Opens the mirror that is there. Call it before the store captures a schema change, and before
@@ -134,48 +69,34 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
       MirrorFiles files,
       MirrorUses uses,
       ProtocolRules rules) {
+    this.parts = new MirrorParts(store, logs, chunks, files, uses, rules, new MirrorView());
     this.store = store;
-    this.logs = logs;
-    this.chunks = chunks;
-    this.files = files;
     this.uses = uses;
-    this.rules = rules;
-    this.pause = new RetryPause(store.options().steadyClock());
-    this.logged = new LoggedBeforeImages(logs, chunks, rules, store::state);
     this.lag = new MirrorLag(store, new ForLag());
     this.link = new MirrorLink(store.options(), new ForStore());
+    this.supply = new MirrorSupply(parts, link);
     if (store.options().schema().isPresent()) {
       store.policy().use(link);
-      attempt(this::reopen);
+      supply.attempt(supply::reopen);
     }
   }
 
   /** What the readers of the feed and of rollbacks see. */
   public MirrorView view() {
-    return view;
+    return parts.view();
   }
 
-  private Instant now() {
-    return store.options().steadyClock().instant();
-  }
-
-  private boolean isNeeded() {
-    return store.policy().needsMirror();
-  }
-
-  /** Whether the file stands still, and has found that it lacks rows. */
-  private boolean isLost() {
-    return fileIsInexact && isNeeded();
-  }
-
-  /** These take no lock of the keeper, whose holder may be waiting for the store. */
+  /** These take no lock of the supply, whose holder may be waiting for the store. */
   private final class ForStore implements MirrorLink.Keeper {
     @Override
     public boolean isAwaitedAt(long position) {
-      Lack why = lack;
-      return why == null
+      MirrorState state = supply.state();
+      if (parts.awaitsSeed() || state instanceof MirrorState.Coming) {
+        return true;
+      }
+      return state instanceof MirrorState.Applying
           ? !hasReached(position) && !lag.canCatchUp(position)
-          : why.equals(COMING) || (!why.lost() && position().orElse(position) < position);
+          : state instanceof MirrorState.Suspended && position().orElse(position) < position;
     }
 
     @Override
@@ -190,15 +111,15 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
 
     @Override
     public @Nullable RowImage logged(long keyHash) {
-      return isLost() ? logged.find(keyHash) : null;
+      return supply.logged(keyHash);
     }
   }
 
   private final class ForLag implements MirrorLag.Keeper {
     @Override
     public @Nullable OpenMirror mirror() {
-      Following now = following;
-      return now == null ? null : now.open;
+      KeptMirror now = supply.mirror();
+      return now == null ? null : now.open();
     }
 
     @Override
@@ -213,39 +134,50 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
 
     @Override
     public void syncAt(long position) {
-      attempt(
-          () -> {
-            advanceTo(position);
-            Following now = following;
-            if (now != null) {
-              sync(now);
-            }
+      withMirror(
+          now -> {
+            advanceTo(now, position);
+            now.sync();
           });
     }
   }
 
+  private interface MirrorWork {
+    void run(KeptMirror mirror) throws IOException;
+  }
+
+  /** Does nothing without a mirror. */
+  private void withMirror(MirrorWork work) {
+    supply.attempt(
+        () -> {
+          KeptMirror now = supply.mirror();
+          if (now != null) {
+            work.run(now);
+          }
+        });
+  }
+
   /** Whether {@link #maintain} should not wait for its next turn. */
   public boolean lagsFar() {
-    return lag.isFar() && !hasReached(filePosition());
+    return lag.isFar() && !hasReached(parts.filePosition());
   }
 
   /** Whether a start has to {@link #replay} entries. */
   public boolean isBehindFile() {
-    return following != null && isNeeded() && !hasReached(filePosition());
+    return supply.mirror() != null && parts.isNeeded() && !hasReached(parts.filePosition());
   }
 
   /** See {@link MirrorReplay}. Call before Raft starts. */
   public void replay(OrderedLogs stored) {
-    attempt(
-        () -> {
-          Following now = following;
-          if (now == null || !store.options().keeps(MergeRule.MIRROR_IS_REPLAYED)) {
-            return;
-          }
+    if (!store.options().keeps(MergeRule.MIRROR_IS_REPLAYED)) {
+      return;
+    }
+    withMirror(
+        now -> {
           long from = now.position();
-          new MirrorReplay(stored, rules)
-              .run(now.open, store.state(), step(now.open, filePosition(), true));
-          sync(now);
+          new MirrorReplay(stored, parts.rules())
+              .run(now.open(), store.state(), step(now.open(), parts.filePosition(), true));
+          now.sync();
           (isBehindFile() ? log.atWarn() : log.atInfo())
               .addKeyValue("from", from)
               .addKeyValue("to", now.position())
@@ -256,252 +188,94 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
         });
   }
 
-  private void sync(Following now) throws IOException {
-    now.open.sync();
-    publish(now);
-  }
-
   private boolean hasReached(long position) {
-    Following now = following;
+    KeptMirror now = supply.mirror();
     return now != null && now.position() >= position;
   }
 
   @Override
   public Optional<Lack> lack() {
-    return Optional.ofNullable(lack).filter(any -> isNeeded());
+    return supply.state().lack().filter(any -> parts.isNeeded());
   }
 
   @Override
   public Optional<String> refusal() {
-    Following now = following;
-    boolean seeded = now != null && now.open.isSeededAt(filePosition()) && isNeeded();
-    return lack().map(Lack::why).or(() -> Optional.of(SEEDED).filter(any -> seeded));
-  }
-
-  /** Completes or takes back the replacement by a snapshot, and opens the mirror. */
-  private void reopen() throws IOException {
-    Optional<Path> next = files.next();
-    if (next.isPresent()
-        && SqliteSnapshot.openUnchanged(next.get()).state().position()
-            <= store.state().position()) {
-      replaceWith(next.get());
-    }
-    Optional<Path> current = files.current().filter(uses::accepts);
-    files.deleteAllBut(current.isPresent() ? List.of(current.get(), files.outbox()) : List.of());
-    if (current.isPresent() && following == null) {
-      open(current.get());
-      lack = null;
-    }
-  }
-
-  private void replaceWith(Path file) throws IOException {
-    store.sync(); // a power loss must not take the file back to before this mirror
-    lack = COMING;
-    // A capture that has found the present mirror must be able to finish with it.
-    store.policy().betweenCaptures(() -> closeMirror("its mirror is being rebuilt"));
-    open(files.promote(file));
-    lack = null;
-  }
-
-  private void open(Path file) throws IOException {
-    Following opened =
-        new Following(
-            new OpenMirror(
-                file, store.options(), mirror -> new MirrorApplier(logs, chunks, mirror, rules)));
-    try {
-      omitIndexes(opened);
-      if (!opened.open.standing().isExact()) {
-        withholdFeed(opened);
-      }
-      link.attach(file, files.outbox());
-      publish(opened);
-      following = opened;
-      fileIsInexact = false;
-    } finally {
-      if (following == null) {
-        opened.open.close();
-      }
-    }
-  }
-
-  private void omitIndexes(Following now) {
-    if (isNeeded() && uses.mayOmitIndexes()) {
-      now.open.omitIndexes();
-    }
-  }
-
-  private void withholdFeed(Following now) {
-    now.open.feed(false);
-    now.span = null;
-    view.hide(
-        now.open.standing().seeded()
-            ? SEEDED
-            : "its mirror lacks rows that this node has yet to send; see marmot held");
-  }
-
-  private void publish(Following now) throws IOException {
-    Standing standing = now.open.standing();
-    if (standing.unknownRows() > 0
-        && (standing.phase().isPresent() || (isNeeded() && now.position() >= filePosition()))) {
-      throw new IOException("it lacks %d rows, and tables merge".formatted(standing.unknownRows()));
-    }
-    chunks.keepFor(now.open.synced());
-    if (now.span == null && standing.isExact()) {
-      now.open.feed(uses.spool().isPresent());
-      now.span = trimSpool(now, Long.MAX_VALUE);
-    }
-    SpoolSpan span = now.span;
-    if (span != null && now.position() >= 0) {
-      view.show(now.open.file(), new SpoolSpan(span.oldest(), now.position(), span.bytes()));
-    }
-  }
-
-  private long filePosition() {
-    return store.state().position();
-  }
-
-  private SpoolSpan trimSpool(Following now, long room) {
-    return uses.spool()
-        .map(limits -> now.open.trimSpool(Math.min(room, limits.bytes()), limits.age()))
-        .orElse(new SpoolSpan(now.position(), now.position(), 0));
+    KeptMirror now = supply.mirror();
+    boolean seeded = now != null && now.open().isSeededAt(parts.filePosition()) && parts.isNeeded();
+    return lack().map(Lack::why).or(() -> Optional.of(KeptMirror.SEEDED).filter(any -> seeded));
   }
 
   @Override
   public void prepare() {
-    Following now = following;
-    if (now != null && isOutOfStep(now)) {
-      attempt(() -> align(now));
+    KeptMirror now = supply.mirror();
+    if (now != null && supply.applies() && now.hasOutdatedEstimates()) {
+      withMirror(
+          present -> {
+            if (present.equals(now)) {
+              now.open().forgetEstimates();
+            }
+          });
     }
-    if ((lack == null && link.damage().isEmpty()) || !isNeeded()) {
+    if ((supply.applies() && link.damage().isEmpty()) || !parts.isNeeded()) {
       return;
     }
-    if (COMING.equals(lack)) {
+    if (supply.state() instanceof MirrorState.Coming) {
       store.captureSchemaChange(); // a VACUUM would otherwise pass for a pending migration
     }
-    attempt(this::checkDamage);
-    attempt(this::supply);
+    supply.attempt(this::checkDamage);
+    supply.attempt(supply::supply);
+    reachFile();
   }
 
-  private boolean isOutOfStep(Following now) {
-    return hasOutdatedEstimates(now) || waitsForFile() != isAhead(now);
-  }
-
-  private boolean hasOutdatedEstimates(Following now) {
-    return now.open.standing().estimates() && store.state().newestOwnSeq() >= now.pendingUpTo;
-  }
-
-  /** Whether the file would need decisions that the mirror does not have. */
-  private boolean isAhead(Following now) {
-    return now.open.standing().decidesAfter() > filePosition() && isNeeded();
-  }
-
-  private boolean waitsForFile() {
-    Lack why = lack;
-    return why != null && why.why().equals(AHEAD);
-  }
-
-  private void align(Following now) {
-    if (!now.equals(following)) {
-      return;
-    }
-    if (lack == null || waitsForFile()) {
-      OptionalLong position = OptionalLong.of(now.open.standing().decidesAfter());
-      lack = isAhead(now) ? new Lack(AHEAD, false, position, 0) : null;
-    }
-    if (lack == null && hasOutdatedEstimates(now)) {
-      now.open.forgetEstimates();
+  private void reachFile() {
+    if (parts.isNeeded()) {
+      withMirror(now -> advanceTo(now, parts.filePosition()));
     }
   }
 
   private void checkDamage() throws IOException {
     Optional<Exception> damage = link.damage();
-    if (following != null && damage.isPresent()) {
+    if (supply.mirror() != null && damage.isPresent()) {
       throw new IOException(damage.get().getMessage(), damage.get());
     }
   }
 
-  /** Goes on with the stored mirror, or copies the file, or else asks for a snapshot. */
-  private void supply() throws IOException {
-    Lack why = lack;
-    if (why == null || why.snapshot().isPresent() || !pause.isOver(true)) {
-      return;
-    }
-    reopen();
-    Following stored = following;
-    if (stored != null) {
-      lack = null;
-      align(stored);
-      advanceTo(filePosition());
-      return;
-    }
-    Optional<String> shortage = files.shortage(fileIsInexact);
-    if (shortage.isEmpty() && !fileIsInexact) {
-      lack = COMING;
-      logged.restart();
-      fileIsInexact = !make(() -> store.mirrorSource().exact(), copy -> {});
-      if (!fileIsInexact) {
-        return;
-      }
-      shortage = files.shortage(true);
-    }
-    lose(
-        shortage.orElse("it has no mirror, and takes one from another node's snapshot"),
-        shortage.isEmpty() ? OptionalLong.of(filePosition()) : OptionalLong.empty(),
-        0);
+  @Override
+  public void seed(long after, Function<List<RowImage>, List<Rows>> others) {
+    store.captureSchemaChange();
+    reachFile();
+    Supplier<Map<Long, Long>> writes = Suppliers.memoize(this::lastWrites);
+    KnownRows unchanged =
+        keys ->
+            others.apply(keys).stream()
+                .flatMap(theirs -> unchangedSince(theirs, writes.get()))
+                .toList();
+    supply.attempt(() -> supply.seed(after, unchanged));
   }
 
-  private void lose(String why, OptionalLong snapshot, int author) {
-    lack = new Lack(why, true, snapshot, author);
-    view.hide(why);
+  /** By key hash, the position of the last write in the file's writer window. */
+  private Map<Long, Long> lastWrites() {
+    Map<Long, Long> writes = new HashMap<>();
+    for (WriterEntry entry : store.writers()) {
+      LongStream.of(entry.keyHashes())
+          .forEach(key -> writes.merge(key, entry.position(), Math::max));
+    }
+    return writes;
   }
 
-  /** Makes the mirror of a sealed copy of the file; false if there is no such copy. */
-  private boolean make(Supplier<Optional<Path>> copier, Consumer<Path> note) throws IOException {
-    ChunkIndex.Hold hold = chunks.hold();
-    try (hold) {
-      Optional<Path> copy = copier.get();
-      if (copy.isEmpty()) {
-        return false;
-      }
-      try {
-        note.accept(copy.get());
-        replaceWith(copy.get());
-      } finally {
-        Files.deleteIfExists(copy.get());
-      }
-      long position = position().orElse(-1);
-      log.atInfo().addKeyValue("position", position < 0 ? "none" : position).log("mirror made");
-      return true;
-    }
+  /** Another node's rows that are still the ordered ones at this file's position. */
+  private Stream<RowImage> unchangedSince(Rows theirs, Map<Long, Long> writes) {
+    ReplicaState file = store.state();
+    return theirs.position() > file.position() || theirs.position() + 1 < file.windowStart()
+        ? Stream.empty()
+        : theirs.rows().stream()
+            .filter(row -> writes.getOrDefault(row.keyHash(), -1L) <= theirs.position());
   }
 
   @Override
-  public void seed(long after) {
-    attempt(
-        () -> {
-          if (lack().filter(Lack::allowsSeed).isEmpty()) {
-            return;
-          }
-          log.atWarn().log("no reachable member has a mirror: seeding one from this node's file");
-          Following stopped = following;
-          if (stopped == null) {
-            lack = COMING; // so that no other node begins to seed meanwhile
-            Seed seed = Seed.after(Math.max(after, filePosition()));
-            LongStream.Builder pending = LongStream.builder();
-            var unused =
-                make(
-                    () -> Optional.of(store.mirrorSource().estimated(pending)),
-                    copy ->
-                        Mirror.noteSeed(
-                            copy,
-                            seed,
-                            pending.build().filter(key -> logged.find(key) == null).toArray()));
-          } else {
-            stopped.open.reseed(after);
-            withholdFeed(stopped);
-            lack = null;
-          }
-        });
+  public Rows rows(List<RowImage> keys) {
+    long position = Math.min(position().orElse(-1), parts.filePosition());
+    return new Rows(position, link.beforeImages(keys, position));
   }
 
   /**
@@ -511,11 +285,10 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
    */
   public Optional<Fence> dueFence(long epoch) {
     List<Fence> due = new ArrayList<>();
-    attempt(
-        () -> {
-          Following now = following;
-          if (now != null && lack == null && isNeeded()) {
-            now.open.dueFence(epoch).ifPresent(due::add);
+    withMirror(
+        now -> {
+          if (supply.applies() && parts.isNeeded()) {
+            now.open().dueFence(epoch).ifPresent(due::add);
           }
         });
     return due.stream().findAny();
@@ -524,11 +297,11 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
   @Override
   public boolean reaches(long position) {
     requested = position;
-    if (!isNeeded()) {
+    if (!parts.isNeeded()) {
       return true;
     }
     if (!hasReached(position)) {
-      attempt(() -> advanceTo(position));
+      withMirror(now -> advanceTo(now, position));
     }
     return hasReached(position);
   }
@@ -543,9 +316,9 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
     if (lag.allowsSkip(position)) {
       return true;
     }
-    attempt(
+    supply.attempt(
         () -> {
-          if (lag.hasRefusedTooLong(lack == null)) {
+          if (lag.hasRefusedTooLong(supply.applies())) {
             throw new IOException("the raft logs no longer hold the entries that it needs");
           }
         });
@@ -558,14 +331,29 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
     uses.advanced();
   }
 
-  private void advanceTo(long position) throws IOException {
-    Following now = following;
-    while (now != null && now.position() < position) {
-      if (!apply(now)) {
-        checkLogs(now, position);
-        return;
+  private void advanceTo(KeptMirror now, long position) throws IOException {
+    if (!advance(now, position, Long.MAX_VALUE, true)) {
+      now.checkLogs(position);
+    }
+  }
+
+  /**
+   * Applies entries until the mirror has a position; false if it cannot. A former mirror only
+   * follows the file.
+   *
+   * @param last no entry after this position is applied
+   */
+  private boolean advance(KeptMirror now, long position, long last, boolean stillRead)
+      throws IOException {
+    if (now.position() < position && (supply.applies() || now.isFormer())) {
+      long end = now.isFormer() ? Math.min(last, parts.filePosition()) : last;
+      var unused = now.open().reach(position, step(now.open(), end, stillRead));
+      now.publish();
+      if (supply.applies()) {
+        now.open().stoppedAt().ifPresent(supply::stoppedAt);
       }
     }
+    return now.position() >= position;
   }
 
   /**
@@ -577,98 +365,16 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
         !store.state().writers().hasOneWriter()
             || !before.state().writers().hasOneWriter()
             || before.phase().isPresent()
-            || isNeeded();
+            || parts.isNeeded();
     return new OpenMirror.Step(
         last,
         stillRead && merges,
         uses.hasReaders() || lag.isForbidden(),
         fence -> {
-          if (before.unknownRows() == 0) {
+          if (mirror.standing().unknownRows() == 0) {
             uses.passed(fence, mirror.file());
           }
         });
-  }
-
-  private boolean apply(Following now) throws IOException {
-    return apply(now, step(now.open, Long.MAX_VALUE, true));
-  }
-
-  private boolean apply(Following now, OpenMirror.Step step) throws IOException {
-    if (lack != null) {
-      return false;
-    }
-    boolean applied = now.open.step(step);
-    publish(now);
-    OptionalLong seed = now.open.stoppedAt();
-    if (seed.isPresent()) {
-      log.atWarn()
-          .addKeyValue("position", seed.getAsLong())
-          .log("another node has seeded a mirror");
-      lose("another node has seeded a mirror, and this one takes it from a snapshot", seed, 0);
-    }
-    return applied;
-  }
-
-  /** A mirror stays while the file needs a snapshot, too: the installation needs its rows. */
-  private void checkLogs(Following now, long filePosition) throws IOException {
-    long needed = Floors.needed(logs);
-    if (now.position() < needed && needed <= filePosition) {
-      throw new IOException("the raft logs no longer hold the entries that it needs");
-    }
-  }
-
-  @Override
-  public boolean divergesFrom(Snapshot snapshot) {
-    Following now = following;
-    return (now != null && now.open.standing().seeded())
-        || phaseOf(snapshot).filter(it -> it.decidedSince() > filePosition()).isPresent();
-  }
-
-  private Optional<MergePhase> phaseOf(Snapshot snapshot) {
-    return SqliteSnapshot.of(snapshot).mirrorPhase(store.options());
-  }
-
-  @Override
-  public void install(Snapshot snapshot, boolean inDoubt, Runnable install) {
-    lock.lock();
-    try {
-      if (isNeeded()) {
-        attempt(() -> advanceTo(filePosition()));
-      }
-      Following before = following;
-      boolean needs = phaseOf(snapshot).isPresent();
-      boolean outdated =
-          inDoubt
-              || ((needs || !snapshot.state().writers().hasOneWriter())
-                  && !hasReached(snapshot.state().position()));
-      Path source = SqliteSnapshot.of(snapshot).path();
-      if (outdated && (needs || before != null) && files.hasRoomFor(source, needs)) {
-        attempt(() -> files.copyAsNext(source));
-      }
-      try {
-        install.run();
-      } finally {
-        attempt(this::reopen);
-      }
-      if (outdated && (following == null || following.equals(before))) {
-        attempt(() -> dropOutdated(needs || before != null));
-      }
-    } finally {
-      lock.unlock();
-    }
-  }
-
-  /** The file has a snapshot's rows, and no copy of the snapshot has become its mirror. */
-  private void dropOutdated(boolean wanted) throws IOException {
-    if (wanted) {
-      throw new IOException("cannot copy the snapshot; check the space in " + files.directory());
-    }
-    forget("it is not needed");
-  }
-
-  @Override
-  public void discard() {
-    attempt(() -> forget("its mirror is being rebuilt"));
   }
 
   /**
@@ -680,28 +386,61 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
    */
   public boolean step(long decided) {
     boolean[] applied = {false};
-    attempt(
-        () -> {
-          Following now = following;
-          long echoes = decided > filePosition() ? decided - 1 : -1;
+    withMirror(
+        now -> {
+          long echoes = decided > parts.filePosition() ? decided - 1 : -1;
           applied[0] =
-              now != null
-                  && (now.position() <= Math.max(runsAheadOf, echoes) || uses.hasReaders())
-                  && apply(now);
+              (now.position() <= Math.max(runsAheadOf, echoes) || uses.hasReaders())
+                  && advance(now, now.position() + 1, Long.MAX_VALUE, true);
         });
     return applied[0];
   }
 
+  /** After an upgrade, the snapshot continues the rows that the farthest file had. */
+  @Override
+  public boolean divergesFrom(Snapshot snapshot) {
+    KeptMirror now = supply.mirror();
+    return (now != null && now.open().standing().seeded())
+        || (!parts.awaitsSeed()
+            && phaseOf(snapshot)
+                .filter(it -> it.decidedSince() > parts.filePosition())
+                .isPresent());
+  }
+
+  private Optional<MergePhase> phaseOf(Snapshot snapshot) {
+    return SqliteSnapshot.of(snapshot).mirrorPhase(store.options());
+  }
+
+  @Override
+  public void install(Snapshot snapshot, boolean inDoubt, Runnable install) {
+    supply.exclusively(
+        () -> {
+          reachFile();
+          boolean needs = phaseOf(snapshot).isPresent();
+          boolean outdated =
+              inDoubt
+                  || parts.awaitsSeed()
+                  || ((needs || !snapshot.state().writers().hasOneWriter())
+                      && !hasReached(snapshot.state().position()));
+          supply.install(SqliteSnapshot.of(snapshot).path(), outdated, needs, install);
+        });
+  }
+
+  @Override
+  public void discard() {
+    supply.attempt(() -> supply.forget("its mirror is being rebuilt"));
+  }
+
   /** Empty without a mirror. */
   public OptionalLong position() {
-    Following now = following;
+    KeptMirror now = supply.mirror();
     return now == null ? OptionalLong.empty() : OptionalLong.of(now.position());
   }
 
   /** The same after a power loss. */
   public OptionalLong syncedPosition() {
-    Following now = following;
-    return now == null ? OptionalLong.empty() : OptionalLong.of(now.open.synced().position());
+    KeptMirror now = supply.mirror();
+    return now == null ? OptionalLong.empty() : OptionalLong.of(now.open().synced().position());
   }
 
   /**
@@ -711,30 +450,30 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
    */
   public void maintain(Runnable sync) {
     ReplicaState durable = store.state();
-    Following trimmed = following;
-    if (trimmed != null && trimmed.forgotten < durable.position()) {
-      if (trimmed.forgotten < 0) {
+    KeptMirror trimmed = supply.mirror();
+    if (trimmed != null && trimmed.forgotten() < durable.position()) {
+      if (trimmed.forgotten() < 0) {
         store.mirrorSource().forgetHistory();
       }
       sync.run();
       store.policy().betweenCaptures(() -> link.durable(durable));
     }
-    attempt(
+    supply.attempt(
         () -> {
-          if (!isNeeded() && !servesReaders()) {
-            forget("it is not needed");
+          if (!parts.isNeeded() && !servesReaders()) {
+            supply.forget("it is not needed");
             return;
           }
           checkDamage();
-          if (trimmed != null && trimmed.equals(following)) {
-            omitIndexes(trimmed);
+          if (trimmed != null && trimmed.equals(supply.mirror())) {
+            trimmed.omitIndexes();
             follow(trimmed, durable.position());
-            check(trimmed, durable.position());
+            trimmed.check(durable.position());
             trim(trimmed, durable);
           }
           // The applier supplies a mirror that is needed, so that the file cannot pass it.
-          if (!isNeeded() && !uses.awaitsSnapshot()) {
-            makeForReaders();
+          if (!parts.isNeeded() && !uses.awaitsSnapshot()) {
+            supply.makeForReaders();
           }
         });
   }
@@ -743,96 +482,31 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
    * Once tables no longer merge, nothing accepts a seeded mirror or resumes one that has stopped.
    */
   private boolean servesReaders() {
-    Following now = following;
-    return uses.hasReaders() && (now == null || (lack == null && !now.open.standing().seeded()));
-  }
-
-  /** Copies the application's file. The rows under its pending keys follow through the log. */
-  private void makeForReaders() throws IOException {
-    Following now = following;
-    if ((now != null && !lacksRowsForGood(now)) || !pause.isOver(false)) {
-      return;
-    }
-    Optional<String> obstacle = files.shortage(false);
-    if (obstacle.isEmpty() && !store.schema().isOrdered()) {
-      obstacle = Optional.of("its mirror is made when this node's schema change has replicated");
-    }
-    if (obstacle.isPresent()) {
-      if (now == null) {
-        lose(obstacle.get(), OptionalLong.empty(), 0);
-      }
-      return;
-    }
-    if (now != null) {
-      pause.begin();
-    }
-    Set<Long> unknown = new HashSet<>();
-    var unused =
-        make(
-            () -> {
-              try (StagedReplica copy = store.stage()) {
-                unknown.addAll(copy.unknown());
-                return Optional.of(SqliteSnapshot.of(copy.seal()).path());
-              }
-            },
-            copy -> Mirror.noteUnknown(copy, unknown));
-  }
-
-  /** A pending write may be given up before it is sent, and then supplies no row. */
-  private boolean lacksRowsForGood(Following now) {
-    return now.open.standing().unknownRows() > store.heldBackRows()
-        && store.state().newestOwnSeq() >= now.pendingUpTo
-        && now.position() >= filePosition();
+    KeptMirror now = supply.mirror();
+    return uses.hasReaders()
+        && (now == null || (supply.applies() && !now.open().standing().seeded()));
   }
 
   /** Applies what the file has durably applied first. No former row of that is read any more. */
-  private void follow(Following now, long durable) throws IOException {
-    boolean more = isNeeded();
-    while (more && now.position() < durable) {
-      more = apply(now, step(now.open, durable, false));
-    }
-    if (now.position() >= durable) {
+  private void follow(KeptMirror now, long durable) throws IOException {
+    if (parts.isNeeded() ? advance(now, durable, durable, false) : now.position() >= durable) {
       lag.caughtUp();
     }
-    sync(now);
+    now.sync();
   }
 
-  private void check(Following now, long filePosition) throws IOException {
-    checkLogs(now, filePosition);
-    if (!Files.exists(now.open.file())) {
-      throw new IOException(now.open.file() + " was deleted");
-    }
-    if (isNeeded() || now.position() >= now.goal) {
-      now.goal = filePosition;
-      now.goalSince = now();
-    } else if (now().isAfter(now.goalSince.plus(MAX_LAG))) {
-      throw new IOException("it lags by more than %d minutes".formatted(MAX_LAG.toMinutes()));
-    }
-  }
-
-  private void trim(Following now, ReplicaState durable) throws IOException {
-    if (now.forgotten < durable.position()) {
-      now.open.forgetUpTo(durable);
-      now.forgotten = Math.min(durable.position(), now.position());
-    }
+  private void trim(KeptMirror now, ReplicaState durable) throws IOException {
+    now.forgetUpTo(durable);
     // Otherwise a transaction could wait for the copy under the application's write lock.
-    if (now.open.isWorthCompacting(files)
-        && lag.end(logs.committed(LogId.ORDER) + 1)
-        && now.equals(following)) {
-      now.open.compact(files);
+    if (now.open().isWorthCompacting(parts.files())
+        && lag.end(parts.logs().committed(LogId.ORDER) + 1)
+        && now.equals(supply.mirror())) {
+      now.open().compact(parts.files());
     }
     // After a large transaction, the file needs this memory for its own page cache.
-    now.open.releaseMemory();
-    SpoolSpan span = now.span;
-    if (span != null && lack == null) {
-      // On a disk that is nearly full, the spool only uses its pages again.
-      now.span =
-          trimSpool(
-              now,
-              files.freeBytes().getAsLong() < MirrorFiles.LOW_BYTES
-                  ? Math.max(MIN_SPOOL_BYTES, span.bytes())
-                  : Long.MAX_VALUE);
-      publish(now);
+    now.open().releaseMemory();
+    if (supply.applies()) {
+      now.trimFeed();
     }
   }
 
@@ -841,102 +515,8 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
     link.damaged(new IOException(why));
   }
 
-  private interface MirrorWork {
-    void run() throws IOException;
-  }
-
-  private void attempt(MirrorWork work) {
-    lock.lock();
-    try {
-      if (!closed) {
-        work.run();
-      }
-    } catch (IOException | RuntimeException e) {
-      if (Thread.currentThread().isInterrupted()) {
-        log.atDebug().setCause(e).log("the mirror was interrupted");
-        close(); // the node stops, and the next start needs the mirror
-      } else {
-        failed(e);
-      }
-    } finally {
-      lock.unlock();
-    }
-  }
-
-  private void failed(Exception why) {
-    log.atDebug().setCause(why).log("the mirror failed");
-    pause.begin();
-    try {
-      if (isNeeded() && Mirror.isDiskFault(why) && files.current().isPresent()) {
-        suspend(why);
-      } else {
-        giveUp(why);
-      }
-    } catch (IOException | RuntimeException e) {
-      log.atWarn().setCause(e).log("cannot clean up after a failure of the mirror");
-    }
-  }
-
-  /** Keeps the mirror, and opens it again at once, so that captures still have before-images. */
-  private void suspend(Exception why) throws IOException {
-    log.atWarn().addKeyValue("reason", why.getMessage()).log("the mirror waits for its disk");
-    String text =
-        "its mirror cannot be written (%s); free space in %s, or repair that disk"
-            .formatted(why.getMessage(), files.directory());
-    lack = COMING;
-    try {
-      store.policy().betweenCaptures(() -> closeMirror(text));
-      open(files.current().orElseThrow());
-    } finally {
-      lack = new Lack(text, false, OptionalLong.empty(), 0);
-    }
-  }
-
-  private void giveUp(Exception why) throws IOException {
-    log.atWarn().addKeyValue("reason", why.getMessage()).log("rebuilding the mirror");
-    String text = "its mirror is being rebuilt: " + why.getMessage();
-    if (why instanceof ChecksumMismatchException migration) {
-      lose(text, OptionalLong.of(migration.position()), migration.author());
-    } else {
-      lose(text, OptionalLong.empty(), 0);
-    }
-    fileIsInexact = false;
-    delete(text);
-  }
-
-  /** Deletes the mirror although it has not failed, so the next one is made without a pause. */
-  private void forget(String why) throws IOException {
-    lack = COMING;
-    fileIsInexact = false;
-    pause.end();
-    delete(why);
-  }
-
-  private void delete(String why) throws IOException {
-    chunks.keepFor(null);
-    closeMirror(why);
-    files.deleteAllBut(List.of());
-  }
-
-  private void closeMirror(String why) {
-    Following now = following;
-    following = null;
-    view.hide(why);
-    link.detach();
-    if (now != null) {
-      now.open.close();
-    }
-  }
-
   @Override
   public void close() {
-    lock.lock();
-    try {
-      closed = true;
-      lack = COMING;
-      store.policy().betweenCaptures(() -> closeMirror("this node is stopping"));
-    } finally {
-      lock.unlock();
-    }
+    supply.close();
   }
 }

@@ -25,11 +25,6 @@ public interface MirrorUses {
     return false;
   }
 
-  /** False while the node may return to a release that expects all indexes in its mirror. */
-  default boolean mayOmitIndexes() {
-    return true;
-  }
-
   /** Whether a mirror of an earlier run has the tables that replicate now. */
   default boolean accepts(Path mirror) {
     return true;

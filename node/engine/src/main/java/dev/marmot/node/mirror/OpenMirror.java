@@ -64,15 +64,13 @@ final class OpenMirror implements AutoCloseable {
    * @param unknownRows keys that still lack their ordered rows
    * @param seeded whether it waits for the order log to accept it
    * @param estimates see {@link Mirror#hasEstimates}
-   * @param decidesAfter see {@link Mirror#decidesAfter}
    */
   record Standing(
       ReplicaState state,
       Optional<MergePhase> phase,
       int unknownRows,
       boolean seeded,
-      boolean estimates,
-      long decidesAfter) {
+      boolean estimates) {
     long position() {
       return state.position();
     }
@@ -114,8 +112,7 @@ final class OpenMirror implements AutoCloseable {
         mirror.replica().outlook().mirrorPhase(),
         mirror.unknownRows(),
         mirror.isSeeded(),
-        mirror.hasEstimates(),
-        mirror.decidesAfter());
+        mirror.hasEstimates());
   }
 
   Path file() {
@@ -181,8 +178,8 @@ final class OpenMirror implements AutoCloseable {
 
   /** Applies the next entries; false if there are none that it may apply. */
   synchronized boolean step(Step step) {
-    if (closed) {
-      return false;
+    if (closed || (standing.unknownRows() > 0 && standing.phase().isPresent())) {
+      return false; // it cannot decide without all rows
     }
     MirrorApplier next = applier();
 

@@ -22,6 +22,7 @@ import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.OrderedSchema;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.ReplicaStore;
+import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.Snapshot;
 import java.util.List;
 import java.util.Optional;
@@ -288,8 +289,9 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
   }
 
   /** See {@link MirrorGate#seed}. */
-  public CompletionStage<Boolean> seed(long after) {
-    return between(() -> mirror.seed(after));
+  public CompletionStage<Boolean> seed(
+      long after, Function<List<RowImage>, List<MirrorGate.Rows>> others) {
+    return between(() -> mirror.seed(after, others));
   }
 
   /** The last migration that gave another result here than at its author. */

@@ -19,7 +19,6 @@ import dev.marmot.sqlite.schema.VersionPolicy;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -102,27 +101,6 @@ public final class NodeMirror implements MirrorUses, AutoCloseable {
     return MirrorFiles.of(directory(config), cluster, config.database(), store);
   }
 
-  /**
-   * Says what a mirror needs, unless this node has one or merges nothing. Call before the file or
-   * the directory is changed.
-   *
-   * @param format of the node's directory; 0 for a new one
-   */
-  public static void announce(NodeConfig config, int format) {
-    boolean primary =
-        config.options().getOrDefault("writers", "").strip().equalsIgnoreCase("primary");
-    if (format < 6
-        && !primary
-        && config.replication().schema().replicates()
-        && !Files.exists(directory(config))) {
-      boolean fits =
-          config.raft().directory().toFile().getUsableSpace()
-              >= MirrorFiles.neededBytes(config.database());
-      (fits ? log.atInfo() : log.atWarn())
-          .log((fits ? "" : "the disk is too full: ") + MirrorFiles.notice(config.database()));
-    }
-  }
-
   /** Call it once the node replicates. */
   void start() {
     loop.start();
@@ -169,12 +147,7 @@ public final class NodeMirror implements MirrorUses, AutoCloseable {
   /** A snapshot of the mirror, if there is one at this position or later. */
   public Optional<SqliteSnapshot> snapshot(long position, Path target) throws IOException {
     Optional<MirrorView.Ready> found =
-        view()
-            .ready()
-            .filter(
-                ready ->
-                    (hasReaders() || keeper.lack().isPresent())
-                        && ready.span().newest() >= position);
+        view().ready().filter(ready -> hasReaders() && ready.span().newest() >= position);
     return found.isEmpty()
         ? Optional.empty()
         : Optional.of(Mirror.snapshot(found.get().file(), target));
@@ -216,11 +189,6 @@ public final class NodeMirror implements MirrorUses, AutoCloseable {
   @Override
   public boolean hasReaders() {
     return config.feed().enabled() || rollsBackAlone();
-  }
-
-  @Override
-  public boolean mayOmitIndexes() {
-    return replicator.progress().isPresent();
   }
 
   @Override

@@ -1,40 +1,65 @@
 package dev.marmot.node.snapshot;
 
+import com.google.protobuf.ByteString;
 import dev.marmot.node.peer.PeerWatch;
 import dev.marmot.node.peer.PeerWatch.Peer;
 import dev.marmot.node.replication.Replicator;
+import dev.marmot.node.replication.apply.MirrorGate;
 import dev.marmot.proto.v1.MirrorReply;
 import dev.marmot.proto.v1.MirrorRequest;
+import dev.marmot.proto.v1.MirrorRowsReply;
+import dev.marmot.proto.v1.MirrorRowsRequest;
+import dev.marmot.raft.Failures;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.PeerMethod;
 import dev.marmot.raft.RaftNode;
+import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.codec.ChangeSetCodec;
+import dev.marmot.sqlite.codec.Slicer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Asks the other members whether they have lost their mirrors. Confined to one thread. */
+/**
+ * Asks the other members whether they have lost their mirrors, and decides whose turn it is to seed
+ * one. Confined to one thread, except for {@link #rows}.
+ */
 public final class MirrorSurvey {
   private static final Logger log = LoggerFactory.getLogger(MirrorSurvey.class);
   private static final PeerMethod<MirrorRequest, MirrorReply> ASK =
       new PeerMethod<>("mirror", MirrorRequest.parser(), MirrorReply.parser());
+  private static final PeerMethod<MirrorRowsRequest, MirrorRowsReply> ROWS =
+      new PeerMethod<>("mirror-rows", MirrorRowsRequest.parser(), MirrorRowsReply.parser());
   private static final Duration CALL = Duration.ofSeconds(2);
+  private static final Duration ROWS_CALL = Duration.ofSeconds(10);
 
-  /** A node waits so long for each one with a lower id, so that usually only one seeds. */
+  /** An answer takes no further row beyond so many bytes. */
+  private static final long MOST_ROW_BYTES = 1 << 20;
+
+  /** A node waits so long for a server that is away, since that one may be farther. */
+  private static final Duration ABSENCE = Duration.ofSeconds(10);
+
+  /**
+   * A node waits so long for each one at its position with a lower id, so that usually only one
+   * seeds.
+   */
   private static final Duration TURN = Duration.ofSeconds(2);
 
   private final RaftNode raft;
   private final NodeId self;
   private final PeerWatch peers;
+  private final Replicator replicator;
   private OptionalLong allLostNanos = OptionalLong.empty();
 
   /**
@@ -43,12 +68,13 @@ public final class MirrorSurvey {
    * @param refusals why other servers can give no snapshot now
    * @param allLost whether all other servers that are reachable wait for one themselves
    * @param majority whether they are a majority together with this node and the reachable witnesses
-   * @param mayBegin whether both have held for as long as this node has to wait for its turn
+   * @param mayBegin whether both have held until this node's turn, and no farther one can seed
    */
   record Result(
       Map<NodeId, String> refusals, boolean allLost, boolean majority, boolean mayBegin) {}
 
-  MirrorSurvey(RaftNode raft, NodeId self, PeerWatch peers) {
+  MirrorSurvey(RaftNode raft, NodeId self, PeerWatch peers, Replicator replicator) {
+    this.replicator = replicator;
     this.raft = raft;
     this.self = self;
     this.peers = peers;
@@ -57,29 +83,77 @@ public final class MirrorSurvey {
   /** What this node answers. */
   public static Map<String, PeerHandler> handlers(Replicator replicator) {
     return Map.ofEntries(
-        ASK.atOnce(
-            request ->
-                MirrorReply.newBuilder()
-                    .setLost(replicator.hasLostMirror())
-                    .setRefusal(replicator.mirror().refusal().orElse(""))
-                    .build()));
+        ASK.atOnce(request -> reply(replicator)),
+        ROWS.by(request -> CompletableFuture.supplyAsync(() -> reply(replicator, request))));
+  }
+
+  private static MirrorReply reply(Replicator replicator) {
+    MirrorReply.Builder reply =
+        MirrorReply.newBuilder()
+            .setLost(replicator.hasLostMirror())
+            .setRefusal(replicator.mirror().refusal().orElse(""));
+    return (replicator.maySeed() ? reply.setSeedsAt(replicator.state().position()) : reply).build();
+  }
+
+  private static MirrorRowsReply reply(Replicator replicator, MirrorRowsRequest request) {
+    MirrorGate.Rows known =
+        replicator.mirror().rows(ChangeSetCodec.decode(request.getKeys().toByteArray()));
+    List<RowImage> rows = new ArrayList<>();
+    long bytes = 0;
+    for (RowImage row : known.rows()) {
+      if (bytes < MOST_ROW_BYTES) {
+        rows.add(row);
+        bytes += Slicer.rawBytes(row);
+      }
+    }
+    return MirrorRowsReply.newBuilder()
+        .setPosition(known.position())
+        .setRows(ByteString.copyFrom(ChangeSetCodec.encode(rows)))
+        .build();
+  }
+
+  /** What the servers that answer know under these keys. Thread-safe. */
+  List<MirrorGate.Rows> rows(List<RowImage> keys) {
+    List<MirrorGate.Rows> answers = new ArrayList<>();
+    MirrorRowsRequest request =
+        MirrorRowsRequest.newBuilder()
+            .setKeys(ByteString.copyFrom(ChangeSetCodec.encode(keys)))
+            .build();
+    for (NodeId server : others()) {
+      try {
+        MirrorRowsReply reply = ROWS.call(raft.to(server), request, ROWS_CALL).join();
+        answers.add(
+            new MirrorGate.Rows(
+                reply.getPosition(), ChangeSetCodec.decode(reply.getRows().toByteArray())));
+      } catch (CompletionException e) {
+        log.atWarn()
+            .addKeyValue("node", server)
+            .addKeyValue("reason", Failures.reason(e))
+            .log("seeding without the rows that this node knows");
+      }
+    }
+    return answers;
+  }
+
+  private List<NodeId> others() {
+    return raft.servers().stream()
+        .map(Member::id)
+        .filter(id -> !id.equals(self) && mayBeUp(id))
+        .toList();
   }
 
   Result ask() throws InterruptedException {
     Map<NodeId, CompletableFuture<MirrorReply>> calls = new HashMap<>();
-    for (Member server : raft.servers()) {
-      if (!server.id().equals(self) && mayBeUp(server.id())) {
-        calls.put(
-            server.id(), ASK.call(raft.to(server.id()), MirrorRequest.getDefaultInstance(), CALL));
-      }
+    for (NodeId server : others()) {
+      calls.put(server, ASK.call(raft.to(server), MirrorRequest.getDefaultInstance(), CALL));
     }
-    Set<NodeId> lost = new HashSet<>();
+    Map<NodeId, MirrorReply> lost = new HashMap<>();
     Map<NodeId, String> refusals = new TreeMap<>();
     for (Map.Entry<NodeId, CompletableFuture<MirrorReply>> call : calls.entrySet()) {
       try {
         MirrorReply reply = call.getValue().get();
         if (reply.getLost()) {
-          lost.add(call.getKey());
+          lost.put(call.getKey(), reply);
         }
         if (!reply.getRefusal().isEmpty()) {
           refusals.put(call.getKey(), reply.getRefusal());
@@ -103,11 +177,19 @@ public final class MirrorSurvey {
     return peers.peer(node).map(Peer::reachable).orElse(true);
   }
 
-  private boolean isOwnTurn(boolean due, Set<NodeId> lost) {
+  private boolean isOwnTurn(boolean due, Map<NodeId, MirrorReply> lost) {
     long now = System.nanoTime();
     allLostNanos = due ? OptionalLong.of(allLostNanos.orElse(now)) : OptionalLong.empty();
-    long before = lost.stream().filter(node -> node.value() < self.value()).count();
-    return due && now - allLostNanos.getAsLong() >= before * TURN.toNanos();
+    long position = replicator.state().position();
+    Duration wait = lost.size() + 1 < raft.servers().size() ? ABSENCE : Duration.ZERO;
+    for (Map.Entry<NodeId, MirrorReply> other : lost.entrySet()) {
+      long at = other.getValue().hasSeedsAt() ? other.getValue().getSeedsAt() : Long.MIN_VALUE;
+      if (at > position) {
+        return false;
+      }
+      wait = at == position && other.getKey().value() < self.value() ? wait.plus(TURN) : wait;
+    }
+    return due && now - allLostNanos.getAsLong() >= wait.toNanos();
   }
 
   /** This node no longer waits for its turn. */

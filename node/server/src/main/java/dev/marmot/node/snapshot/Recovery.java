@@ -76,7 +76,7 @@ public final class Recovery implements AutoCloseable {
     this.peers = peers;
     this.directory = directory;
     this.database = database;
-    this.survey = new MirrorSurvey(raft, self, peers);
+    this.survey = new MirrorSurvey(raft, self, peers, replicator);
     this.thread = new Thread(this::run, self + "-recovery");
     this.thread.setDaemon(true);
   }
@@ -141,14 +141,8 @@ public final class Recovery implements AutoCloseable {
       survey.reset();
       return;
     }
-    boolean ownMirrorHelps =
-        replicator.fencing().filter(Fencing::isDue).isPresent()
-            || replicator
-                .mirror()
-                .lack()
-                .filter(it -> !it.lost() && it.snapshot().isPresent())
-                .isPresent();
-    if (ownMirrorHelps && installOwnCopy(needed.getAsLong())) {
+    if (replicator.fencing().filter(Fencing::isDue).isPresent()
+        && installOwnCopy(needed.getAsLong())) {
       return;
     }
     long committed = raft.committed(LogId.ORDER);
@@ -193,10 +187,10 @@ public final class Recovery implements AutoCloseable {
     if (!mirrors.majority()) {
       problem = "no member that answers has a mirror, and none is seeded until a majority is up";
     } else {
-      problem = "no member that answers has a mirror, so one of them seeds it from its file";
+      problem = "no member that answers has a mirror, so the farthest one seeds it from its file";
       try {
         if (mirrors.mayBegin()) {
-          var unused = replicator.seed(after).toCompletableFuture().get();
+          var unused = replicator.seed(after, survey::rows).toCompletableFuture().get();
           survey.reset();
         }
       } catch (ExecutionException e) {

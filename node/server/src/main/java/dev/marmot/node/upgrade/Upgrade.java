@@ -9,6 +9,7 @@ import dev.marmot.proto.v1.OpenedEpochs;
 import dev.marmot.raft.file.DurableFile;
 import dev.marmot.raft.file.FileTrees;
 import dev.marmot.sqlite.upgrade.FileUpgrade;
+import dev.marmot.sqlite.upgrade.MergeUpgrade;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -90,10 +91,7 @@ public final class Upgrade {
     List<Step> steps = new ArrayList<>();
     if (hasDatabase()) {
       steps.addAll(new FormatOneMigration(config, directory).steps());
-      steps.add(
-          () ->
-              FileUpgrade.run(
-                  NodeDirectory.placeholder(directory.path(), config.database()).holder()));
+      steps.add(() -> FileUpgrade.run(database()));
     }
     if (former == FORMAT) {
       return steps;
@@ -114,9 +112,14 @@ public final class Upgrade {
     if (hasDatabase()) {
       steps.add(new EarlierMirrors(config)::move);
       steps.add(new EarlierMirrors(config)::convert);
+      steps.add(() -> MergeUpgrade.ofDatabase(database()));
     }
     steps.add(() -> record(0));
     return steps;
+  }
+
+  private Path database() throws IOException {
+    return NodeDirectory.placeholder(directory.path(), config.database()).holder();
   }
 
   private boolean hasDatabase() {

@@ -48,25 +48,20 @@ final class StoredReleasesTest {
   @ValueSource(ints = {1, 2})
   void aStoppedCluster_keepsRowsUnsentCommitsConflictsAndRejectedRows(int format) throws Exception {
     StoredCluster cluster = new StoredCluster(home, format);
-    Map<String, String> options =
-        format == 1 ? Map.of() : Map.of("shards", "2", "replicate-schema", "off");
-
+    Map<String, String> options = Map.of("shards", "2");
     start(cluster, 3, options);
     assertListed(cluster.file(3, "held.json"), "rows", held(3));
     assertThat(Files.exists(cluster.directory(3).resolve("format-1"))).isEqualTo(format == 1);
     start(cluster, 2, options);
     control(2).awaitReady(SOON);
-    assertThat(status(2).getClusterFormat()).as("although node 1 is away").isEqualTo(6);
+    assertThat(status(2).getClusterFormat()).as("although node 1 is away").isEqualTo(7);
     start(cluster, 1, options);
     control(1).awaitReady(SOON);
     var unused =
         control(1).answer(ControlGrpc.getBarrierMethod(), BarrierRequest.getDefaultInstance());
 
-    // One of them is as it was, one was replaced by an old entry, and one by an unsent commit.
-    assertThat(held(3).getRowsList()).hasSize(3);
-    StoredCluster.query(
-        cluster.file(3, "app.db"), "CREATE TABLE extra(k TEXT COLLATE NOCASE PRIMARY KEY, v TEXT)");
-    await().atMost(SOON).until(() -> held(3).getRowsList().isEmpty());
+    // Schemas replicate now, so the seed has brought the table whose rows node 3 had rejected.
+    assertThat(held(3).getRowsList()).isEmpty();
     for (int node : nodes.keySet()) {
       assertThat(StoredCluster.rows(cluster.file(node, "app.db")))
           .as("node " + node)
@@ -78,10 +73,10 @@ final class StoredReleasesTest {
 
   private void assertUpgraded(StoredCluster cluster, int node) {
     assertThat(cluster.directory(node).resolve("format-1")).doesNotExist();
-    assertThat(status(node).getClusterFormat()).isEqualTo(6);
+    assertThat(status(node).getClusterFormat()).isEqualTo(7);
     assertThat(status(node).getMembersList())
         .extracting(MemberStatus::getSupportedFormat)
-        .containsExactly(6, 6, 6);
+        .containsExactly(7, 7, 7);
     // Node 1 wrote it with the old release, and it loses only now, to a commit that was unsent.
     assertThat(conflicts(node).getConflictsList())
         .filteredOn(entry -> shows(entry, "Bob"))

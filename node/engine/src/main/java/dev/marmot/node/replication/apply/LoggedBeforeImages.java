@@ -3,17 +3,21 @@ package dev.marmot.node.replication.apply;
 import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.node.replication.order.ChunkIndex;
 import dev.marmot.node.replication.order.ProtocolRules;
-import dev.marmot.raft.LogId;
 import dev.marmot.raft.OrderedLogs;
 import dev.marmot.sqlite.Edit;
+import dev.marmot.sqlite.KnownRows;
 import dev.marmot.sqlite.ReplicaState;
+import dev.marmot.sqlite.ReplicaState.LastApplied;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
+import dev.marmot.sqlite.WriterTerm;
+import dev.marmot.sqlite.patch.MirrorLink;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,10 +25,9 @@ import org.jspecify.annotations.Nullable;
  * patch whose origin had applied all that this file has tells the row which it changes
  * (docs/internals/merging.md#before-images). Thread-safe.
  */
-public final class LoggedBeforeImages {
+public final class LoggedBeforeImages implements KnownRows {
   private static final int MAX_ROWS = 20_000;
 
-  private final OrderedLogs logs;
   private final Planner planner;
   private final Supplier<ReplicaState> file;
 
@@ -37,11 +40,12 @@ public final class LoggedBeforeImages {
   /** The first entry with rows. Only a snapshot takes the file there. */
   private long until = Long.MAX_VALUE;
 
-  private List<Long> readAt = List.of();
+  /** Where the entries end that have been read; null before the first one. */
+  private @Nullable ReplicaState read;
 
   public LoggedBeforeImages(
       OrderedLogs logs, ChunkIndex chunks, ProtocolRules rules, Supplier<ReplicaState> file) {
-    this.logs = logs;
+
     this.planner = new Planner(logs, chunks, rules);
     this.file = file;
     this.since = file.get().position();
@@ -52,7 +56,7 @@ public final class LoggedBeforeImages {
     since = file.get().position();
     until = Long.MAX_VALUE;
     rows.clear();
-    readAt = List.of();
+    read = null;
   }
 
   /** The row at the file's position; null if it is not known. */
@@ -61,12 +65,70 @@ public final class LoggedBeforeImages {
     if (state.position() >= until) {
       return null;
     }
-    List<Long> now = List.of(state.position(), logs.committed(LogId.ORDER));
-    if (!rows.containsKey(keyHash) && rows.size() < MAX_ROWS && !now.equals(readAt)) {
-      readAt = now;
-      planner.next(state, MAX_ROWS).ifPresent(plan -> plan.entries().forEach(this::read));
+    ReplicaState from = read == null || read.position() < state.position() ? state : read;
+    while (!rows.containsKey(keyHash) && rows.size() < MAX_ROWS) {
+      Optional<Plan> plan = planner.next(from, MAX_ROWS).filter(LoggedBeforeImages::showsItsRows);
+      if (plan.isEmpty()) {
+        break;
+      }
+      plan.get().entries().forEach(this::read);
+      from = after(from, plan.get());
+      read = from;
     }
     return rows.getOrDefault(keyHash, Optional.empty()).orElse(null);
+  }
+
+  @Override
+  public List<RowImage> find(List<RowImage> keys) {
+    return keys.stream().flatMap(key -> Stream.ofNullable(find(key.keyHash()))).toList();
+  }
+
+  /** Gives the outbox this file's change sets that are committed and not applied. */
+  public synchronized void fillOutbox(MirrorLink link) {
+    ReplicaState from = file.get();
+    long sent = from.newestOwnSeq();
+    Optional<Plan> plan;
+    while ((plan = planner.next(from, MAX_ROWS).filter(LoggedBeforeImages::showsItsRows))
+        .isPresent()) {
+      for (ChangeSet changes : plan.get().actions().flatMap(it -> it.written().stream()).toList()) {
+        if (changes.file() == from.file() && changes.maxSeq() > sent) {
+          link.ordered(sent, changes.maxSeq(), changes.base(), changes.rows());
+          sent = changes.maxSeq();
+        }
+      }
+      from = after(from, plan.get());
+    }
+  }
+
+  /** The reading ends before a large transaction, which may write any key. */
+  private static boolean showsItsRows(Plan plan) {
+    return plan.actions().noneMatch(Plan.Action.ApplyParts.class::isInstance);
+  }
+
+  /** What the planner needs to judge the entries after a plan. */
+  private static ReplicaState after(ReplicaState before, Plan plan) {
+    Map<Integer, LastApplied> last = new HashMap<>(before.last());
+    Map<Integer, Long> epochs = new HashMap<>(before.minEpoch());
+    WriterTerm writers = before.writers();
+    for (Plan.Action action : plan.actions().toList()) {
+      if (action instanceof Plan.Action.OpenEpoch open) {
+        epochs.put(open.origin(), open.epoch());
+      } else if (action instanceof Plan.Action.BeginTerm begin) {
+        writers = begin.term();
+      } else if (action instanceof Plan.Action.Fire fire) {
+        last.put(fire.changes().origin(), fire.changes().applied());
+      }
+      action.written().ifPresent(changes -> last.put(changes.origin(), changes.applied()));
+    }
+    return new ReplicaState(
+        plan.last().term(),
+        plan.last().index(),
+        before.file(),
+        before.schemaVersion(),
+        last,
+        epochs,
+        before.windowStart(),
+        writers);
   }
 
   private void read(Plan.Entry entry) {

@@ -1,8 +1,11 @@
 package dev.marmot.node.replication.apply;
 
+import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.Snapshot;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Function;
 
 /**
  * Keeps the application's file from applying what its mirror has yet to decide, or could not repeat
@@ -83,8 +86,17 @@ public interface MirrorGate {
    * Makes a mirror from estimates, if the node still waits for a snapshot that supplies one.
    *
    * @param after the end of the order log before the other members said that they have none
+   * @param others asks them for their {@link #rows}
    */
-  default void seed(long after) {}
+  default void seed(long after, Function<List<RowImage>, List<Rows>> others) {}
+
+  /** Ordered rows and tombstones as of a position. Immutable. */
+  record Rows(long position, List<RowImage> rows) {}
+
+  /** What this node knows under these keys, for another node's seed. Thread-safe. */
+  default Rows rows(List<RowImage> keys) {
+    return new Rows(-1, List.of());
+  }
 
   /**
    * Deletes the mirror, because the first start is about to replace the file's rows. Any thread.

@@ -47,8 +47,9 @@ record Phases(ApplyTransaction tx, WriterWindow window) {
           if (term.hasOneWriter() && window.afterLastRow() == 0) {
             reset(target); // nothing can be concurrent with the primary's writes
           } else {
-            long since = target.phase().decidedSince();
-            target.changePhase(new MergePhase(since, term.hasOneWriter() ? position : -1));
+            MergePhase phase = target.phase();
+            long since = term.hasOneWriter() ? position : -1;
+            target.changePhase(new MergePhase(phase.decidedSince(), since, phase.awaitsSeed()));
           }
         });
   }

@@ -494,7 +494,9 @@ final class MigratingNode implements AutoCloseable {
     List<MigratingNode> up = all.stream().filter(MigratingNode::isUp).toList();
     if (up.stream().allMatch(MigratingNode::hasLostMirror)) {
       if (2 * up.size() > all.size()) {
-        mirror().seed(committed());
+        if (up.stream().noneMatch(other -> other.maySeed() && other.position() > position())) {
+          seed(up);
+        }
       }
       return;
     }
@@ -502,6 +504,26 @@ final class MigratingNode implements AutoCloseable {
         up.stream()
             .filter(donor -> donor.applier().state().position() >= needed.getAsLong())
             .anyMatch(this::install);
+  }
+
+  /** Seeds a mirror, with the rows that these nodes know. */
+  void seed(List<MigratingNode> reachable) {
+    mirror()
+        .seed(
+            committed(),
+            keys ->
+                reachable.stream()
+                    .filter(it -> it != this)
+                    .map(it -> it.mirror().rows(keys))
+                    .toList());
+  }
+
+  private boolean maySeed() {
+    return mirror().lack().filter(MirrorGate.Lack::allowsSeed).isPresent();
+  }
+
+  private long position() {
+    return applier().state().position();
   }
 
   /** The end of the order log, as far as this node knows. */

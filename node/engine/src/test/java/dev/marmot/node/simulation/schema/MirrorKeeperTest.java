@@ -13,7 +13,6 @@ import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.content.InitialContent;
 import dev.marmot.sqlite.content.Reading;
-import dev.marmot.sqlite.feed.Mirror;
 import dev.marmot.sqlite.patch.MergePolicy;
 import dev.marmot.sqlite.schema.TablePatterns;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
@@ -109,7 +108,7 @@ final class MirrorKeeperTest {
   }
 
   private static void seed(MigratingNode node) {
-    node.mirror().seed(node.committed());
+    node.seed(List.of());
   }
 
   private static Path mirrorOf(MigratingNode node) {
@@ -424,20 +423,6 @@ final class MirrorKeeperTest {
     }
   }
 
-  @Test
-  void mirrorThatIsAheadWithoutDecisions_isNotFollowed() throws Exception {
-    try (MergingCluster cluster = cluster(3)) {
-      MigratingNode node = cluster.node(1);
-      orderElevenIncrements(cluster);
-      Path mirror = restartAheadWithoutDecisions(node);
-
-      node.install(Mirror.snapshot(mirror, directory.resolve("own.db")));
-      assertThat(node.mirror().lack()).isEmpty();
-      assertCounts(cluster, 11);
-      assertThat(mirrorOf(node)).isEqualTo(mirror);
-    }
-  }
-
   private static void orderElevenIncrements(MergingCluster cluster) throws SQLException {
     Shop.execute(cluster.file(2), "UPDATE user SET n=n+1");
     Shop.execute(cluster.file(3), "UPDATE user SET n=n+10");
@@ -458,17 +443,6 @@ final class MirrorKeeperTest {
     }
   }
 
-  /** As format 5 leaves it. */
-  private static Path restartAheadWithoutDecisions(MigratingNode node) throws Exception {
-    Path mirror = advanceMirror(node);
-    node.kill();
-    dropDecisions(mirror);
-    node.start();
-    node.catchUp();
-    assertThat(why(node)).contains("ahead of its file");
-    return mirror;
-  }
-
   /** The version in flight is only in the outbox. */
   @Test
   void fileThatStandsStill_sendsPatches_althoughAnotherTableWasRenumbered() throws Exception {
@@ -480,13 +454,17 @@ final class MirrorKeeperTest {
         Shop.execute(cluster.file(id), "INSERT INTO keyless VALUES(%d)".formatted(id));
         cluster.order(id);
       }
+      Shop.execute(cluster.file(2), "CREATE TABLE awaited(name)");
+      cluster.order(2);
+      node.hold(true);
       Shop.execute(cluster.file(1), "UPDATE user SET login='first'");
       cluster.send(1);
       cluster.logs.stall();
       node.catchUp();
       cluster.logs.resume();
       cluster.order(1);
-      Path mirror = restartAheadWithoutDecisions(node);
+      node.kill();
+      node.start();
       Shop.execute(cluster.file(2), "UPDATE user SET password='new'");
       cluster.order(2);
       Shop.execute(cluster.file(1), "UPDATE user SET login='second'");
@@ -498,7 +476,7 @@ final class MirrorKeeperTest {
 
       assertThat(Shop.read(cluster.file(3), "SELECT password, login FROM user"))
           .containsExactly(List.of("new", "second"));
-      node.install(Mirror.snapshot(mirror, directory.resolve("own.db")));
+      node.hold(false);
       cluster.rest();
       assertThat(cluster.converged(List.of("user"))).hasSize(1);
     }
