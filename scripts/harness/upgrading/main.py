@@ -70,7 +70,7 @@ def _run(commit: str, home: str, options: argparse.Namespace) -> None:
 
 def main() -> None:
     """scripts/check upgrade."""
-    parser = command.parser("check upgrade", f"""\
+    parser = command.parser("check upgrade", """\
 Builds an earlier release, runs three nodes of it, and upgrades them to this version. Without a commit, checks all.
 Applications write meanwhile. A half upgraded cluster must say what to do. Prints the pause of each mode.
 Exit code 0: all nodes have the rows of a plain SQLite file, and no conflict, rejected row or file was lost.""")

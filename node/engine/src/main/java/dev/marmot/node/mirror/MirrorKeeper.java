@@ -175,7 +175,7 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
     withMirror(
         now -> {
           long from = now.position();
-          new MirrorReplay(stored, parts.rules())
+          new MirrorReplay(stored, parts.chunks().conversion(), parts.rules())
               .run(now.open(), store.state(), step(now.open(), parts.filePosition(), true));
           now.sync();
           (isBehindFile() ? log.atWarn() : log.atInfo())
