@@ -87,7 +87,11 @@ def _upgrade(home: str, stopped: StoppedCluster) -> None:
     wait(lambda: len(rows(three.db, "extra")) == 3, "node 3 to store its rejected rows", 30)
     _join(home, cluster)
     barrier(one)
+    # Node 3 had not sent its row with that value. The table merges now, so the earlier row stays.
+    stopped.oracle.expect("REPLACE INTO account VALUES(100, 'taken')")
     stopped.oracle.check(nodes)
+    lost = [entry["losingOrigin"] for entry in one.conflicts() if entry["table"] == "account"]
+    expect("the conflict log has the later row of node", str(lost), "[3]")
     status = one.status()
     expect("the cluster", f"has format {status['clusterFormat']} and {len(status['logs']) - 1} shards",
            "has format 7 and 16 shards")
