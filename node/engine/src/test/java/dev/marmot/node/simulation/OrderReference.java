@@ -58,6 +58,11 @@ final class OrderReference {
     return snapshots.get((int) index);
   }
 
+  /** Whether rows of an origin are ordered. */
+  boolean hasAccepted(int origin) {
+    return last.getOrDefault(origin, LastApplied.NONE).maxSeq() > 0;
+  }
+
   long minEpoch(int origin) {
     return minEpoch.getOrDefault(origin, 0L);
   }

@@ -336,7 +336,8 @@ final class Simulation {
     boolean older = world.has(Setup.Ground.OLDER_DISKS);
     int luck = older ? random.nextInt(12, 24) : random.nextInt(100);
     MemoryFile before = node.disk.current();
-    if (world.canSpare(node)) {
+    boolean hasSent = world.reference().hasAccepted(node.id);
+    if (world.canSpare(node) && (hasSent || !older)) {
       node.restores.strike(luck, random);
     }
     for (int i = random.nextInt(3); i > 0; i--) {
