@@ -34,7 +34,7 @@ public interface ChangeSource {
   /**
    * Reads what changed after {@code afterSeq} in one read transaction. Empty when nothing did. Rows
    * that cannot travel (NULL in a key, more bytes than are sent) are held here and reported by
-   * {@link ReplicaStore#warnings}.
+   * {@code ReplicaStore.warnings}.
    */
   Optional<CapturedChanges> capture(long afterSeq, CaptureLimits limits);
 

@@ -1,7 +1,5 @@
 package dev.marmot.sqlite;
 
-import dev.marmot.sqlite.ApplyTransaction.Held;
-
 /**
  * A held row as an operator sees it. Immutable.
  *

@@ -1,7 +1,7 @@
 /**
  * Everything that touches a SQLite file: schema, hooks, capture, apply, bookkeeping.
  *
- * <p>The public face is {@link dev.marmot.sqlite.ReplicaStore}, one of the two interfaces against
+ * <p>The public face is {@link dev.marmot.sqlite.StateMachine}, one of the two interfaces against
  * which the replication protocol is written. Only this module opens SQLite files, and only through
  * SQLite.
  */

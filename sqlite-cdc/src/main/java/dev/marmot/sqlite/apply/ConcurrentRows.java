@@ -1,16 +1,14 @@
 package dev.marmot.sqlite.apply;
 
-import dev.marmot.sqlite.ApplyTransaction.Held;
-import dev.marmot.sqlite.ApplyTransaction.WriteResult;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
-import dev.marmot.sqlite.MergeTarget;
+import dev.marmot.sqlite.Held;
 import dev.marmot.sqlite.OrderedSchema;
-import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
 import dev.marmot.sqlite.RowRefusedException;
 import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.WriteResult;
 import dev.marmot.sqlite.ddl.apply.RemovedRows.LocalRow;
 import dev.marmot.sqlite.table.RowReader;
 import java.sql.SQLException;
@@ -34,7 +32,7 @@ import java.util.stream.Stream;
  * again or goes to the conflict log. Confined to the transaction of the change.
  */
 final class ConcurrentRows {
-  private final SqliteTransaction tx;
+  private final ApplyTransaction tx;
   private final WriteSide side;
   private final MigrationState migration;
   private final OrderedSchema change;
@@ -50,7 +48,7 @@ final class ConcurrentRows {
       Predicate<ReplicaRow> outdated) {}
 
   ConcurrentRows(
-      SqliteTransaction tx, WriteSide side, MigrationState migration, OrderedSchema change) {
+      ApplyTransaction tx, WriteSide side, MigrationState migration, OrderedSchema change) {
     this.tx = tx;
     this.side = side;
     this.migration = migration;
@@ -82,7 +80,7 @@ final class ConcurrentRows {
             ReplicaRow::hidden,
             row -> row.hidden().or(() -> undoing().flatMap(it -> it.ordered(row))),
             collider -> false));
-    tx.merging().ifPresent(this::rebaseRestored);
+    rebaseRestored(tx.merging());
   }
 
   /** They were out of their tables when the other pending rows were rebased. */
@@ -177,7 +175,7 @@ final class ConcurrentRows {
         .ordered()
         .apply(row)
         .map(tx::row)
-        .filter(tx.merging().orElseThrow()::violatesCheck)
+        .filter(tx.merging()::violatesCheck)
         .isPresent();
   }
 
@@ -204,7 +202,7 @@ final class ConcurrentRows {
 
   /** Empty where only a primary writes. */
   private Optional<MergeTarget> undoing() {
-    return tx.merging().filter(MergeTarget::usesMirror);
+    return Optional.of(tx.merging()).filter(MergeTarget::usesMirror);
   }
 
   /** Undoes what the schema refuses of a pending row, and then of pending rows in its way. */

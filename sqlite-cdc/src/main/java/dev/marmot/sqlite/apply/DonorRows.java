@@ -1,7 +1,5 @@
 package dev.marmot.sqlite.apply;
 
-import dev.marmot.sqlite.ApplyTransaction;
-import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.db.SqliteReplicationException;

@@ -1,6 +1,5 @@
 package dev.marmot.sqlite.apply;
 
-import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.codec.Slicer;
 import java.sql.SQLException;
 import java.util.ArrayList;

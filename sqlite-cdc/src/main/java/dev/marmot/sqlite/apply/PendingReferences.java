@@ -1,6 +1,5 @@
 package dev.marmot.sqlite.apply;
 
-import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.KeyReference;
 import dev.marmot.sqlite.KeyReference.NewKeys;
 import dev.marmot.sqlite.RowImage;

@@ -1,6 +1,5 @@
 package dev.marmot.sqlite.apply;
 
-import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.schema.Sql;

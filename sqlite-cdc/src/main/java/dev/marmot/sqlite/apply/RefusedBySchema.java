@@ -1,6 +1,5 @@
 package dev.marmot.sqlite.apply;
 
-import dev.marmot.sqlite.MergeTarget;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.db.Query;
@@ -16,9 +15,9 @@ import java.util.Set;
 import java.util.function.LongPredicate;
 
 /** Finds the ordered rows that a schema change refuses. Confined to its transaction. */
-record RefusedBySchema(SqliteTransaction tx, WriteSide side, MigrationState migration) {
+record RefusedBySchema(ApplyTransaction tx, WriteSide side, MigrationState migration) {
   List<RowImage> find(int origin, LongPredicate unseen) throws SQLException {
-    MergeTarget target = tx.merging().orElseThrow();
+    MergeTarget target = tx.merging();
     Map<Long, RowImage> found = new LinkedHashMap<>();
     tx.forEachWaiting(
         origin,

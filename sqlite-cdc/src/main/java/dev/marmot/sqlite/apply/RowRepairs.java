@@ -1,10 +1,9 @@
 package dev.marmot.sqlite.apply;
 
-import dev.marmot.sqlite.ApplyTransaction.Held;
-import dev.marmot.sqlite.ApplyTransaction.WriteResult;
-import dev.marmot.sqlite.ReplicaRow;
+import dev.marmot.sqlite.Held;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.WriteResult;
 import dev.marmot.sqlite.bookkeeping.SchemaRule;
 import dev.marmot.sqlite.ddl.model.ImageFit;
 import dev.marmot.sqlite.document.DocumentHashes;

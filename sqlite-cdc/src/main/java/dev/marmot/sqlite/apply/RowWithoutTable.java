@@ -1,9 +1,8 @@
 package dev.marmot.sqlite.apply;
 
-import dev.marmot.sqlite.ApplyTransaction.WriteResult;
-import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
+import dev.marmot.sqlite.WriteResult;
 import dev.marmot.sqlite.schema.LockTables;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -14,7 +13,7 @@ import java.util.OptionalLong;
  * A row whose table does not replicate here, or is not there: nothing of it is pending or stored.
  * Confined to the applier thread.
  */
-final class RowWithoutTable extends SqliteRow {
+final class RowWithoutTable extends ReplicaRow {
   RowWithoutTable(RowContext in, RowImage image) {
     super(in, foreignKey(image), image);
   }

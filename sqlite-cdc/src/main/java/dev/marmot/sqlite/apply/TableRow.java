@@ -1,11 +1,10 @@
 package dev.marmot.sqlite.apply;
 
-import dev.marmot.sqlite.ApplyTransaction.Held;
-import dev.marmot.sqlite.ApplyTransaction.WriteResult;
-import dev.marmot.sqlite.ReplicaRow;
+import dev.marmot.sqlite.Held;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.WriteResult;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.ddl.model.ImageFit;
 import dev.marmot.sqlite.schema.TableSchema.KeyKind;
@@ -20,7 +19,7 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /** A row of a table that replicates here. Confined to the applier thread. */
-final class TableRow extends SqliteRow {
+final class TableRow extends ReplicaRow {
 
   private final TableWriter table;
   private final @Nullable List<SqliteValue> values;

@@ -1,10 +1,10 @@
 package dev.marmot.sqlite.apply;
 
-import dev.marmot.sqlite.ApplyTransaction.WriteResult;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.TableShape;
+import dev.marmot.sqlite.WriteResult;
 import dev.marmot.sqlite.bookkeeping.LaterWrites;
 import dev.marmot.sqlite.db.CastQuery;
 import dev.marmot.sqlite.db.Query;

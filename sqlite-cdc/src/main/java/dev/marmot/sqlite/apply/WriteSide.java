@@ -1,7 +1,6 @@
 package dev.marmot.sqlite.apply;
 
 import dev.marmot.sqlite.MergeRule;
-import dev.marmot.sqlite.Outlook;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.bookkeeping.BookkeepingMemory;
@@ -29,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The write connection with everything that is prepared on it. Confined to the applier thread.
  *
- * <p>One transaction at a time; {@link SqliteTransaction} is its face.
+ * <p>One transaction at a time; {@link ApplyTransaction} is its face.
  */
 public final class WriteSide implements AutoCloseable {
 
@@ -111,7 +110,7 @@ public final class WriteSide implements AutoCloseable {
     this.kept = new KeptRows(connection, options.clock(), options.conflictRows());
     kept.conflicts().ignore(table -> merging.policy().isDisposable(table));
     this.kept.begin();
-    this.outlook = new FileOutlook(connection, kept, tracker::tables, merging::mirrorPhase);
+    this.outlook = new Outlook(connection, kept, tracker::tables, merging::mirrorPhase);
     this.newestSeq =
         new Query(connection, "SELECT ifnull(max(seq),0) FROM main.__marmot_change_log");
     this.trimLog =

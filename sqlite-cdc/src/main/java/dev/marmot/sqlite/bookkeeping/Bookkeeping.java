@@ -3,7 +3,7 @@ package dev.marmot.sqlite.bookkeeping;
 import dev.marmot.sqlite.LogRow;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
-import dev.marmot.sqlite.ReplicaStore.WriterEntry;
+import dev.marmot.sqlite.WriterEntry;
 import dev.marmot.sqlite.WriterTerm;
 import dev.marmot.sqlite.db.OwnTable;
 import dev.marmot.sqlite.db.Query;

@@ -1,6 +1,6 @@
 package dev.marmot.sqlite.bookkeeping;
 
-import dev.marmot.sqlite.ReplicaStore.WriterEntry;
+import dev.marmot.sqlite.WriterEntry;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.Consumer;

@@ -1,7 +1,7 @@
 package dev.marmot.sqlite.bookkeeping;
 
 import dev.marmot.sqlite.ForgottenRange;
-import dev.marmot.sqlite.ReplicaStore.WriterEntry;
+import dev.marmot.sqlite.WriterEntry;
 import dev.marmot.sqlite.db.Query;
 import java.sql.Connection;
 import java.sql.SQLException;

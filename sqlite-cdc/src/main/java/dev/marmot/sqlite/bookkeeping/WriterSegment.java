@@ -1,6 +1,6 @@
 package dev.marmot.sqlite.bookkeeping;
 
-import dev.marmot.sqlite.ReplicaStore.WriterEntry;
+import dev.marmot.sqlite.WriterEntry;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

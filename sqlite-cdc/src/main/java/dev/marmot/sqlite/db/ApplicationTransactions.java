@@ -1,6 +1,6 @@
 package dev.marmot.sqlite.db;
 
-import dev.marmot.sqlite.Outlook.OpenTransactions;
+import dev.marmot.sqlite.OpenTransactions;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.time.Duration;

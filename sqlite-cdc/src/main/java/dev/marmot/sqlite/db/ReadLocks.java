@@ -1,7 +1,7 @@
 package dev.marmot.sqlite.db;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.marmot.sqlite.Outlook.OpenTransactions;
+import dev.marmot.sqlite.OpenTransactions;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;

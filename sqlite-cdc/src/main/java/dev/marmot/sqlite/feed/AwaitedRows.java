@@ -1,7 +1,7 @@
 package dev.marmot.sqlite.feed;
 
-import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.apply.ReplicaRow;
 import dev.marmot.sqlite.apply.TableWriter;
 import dev.marmot.sqlite.apply.WriteSide;
 import dev.marmot.sqlite.codec.ChangeSetCodec;

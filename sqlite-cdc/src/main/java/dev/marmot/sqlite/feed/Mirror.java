@@ -1,14 +1,14 @@
 package dev.marmot.sqlite.feed;
 
 import dev.marmot.proto.v1.FeedPiece;
-import dev.marmot.sqlite.ApplyTarget;
-import dev.marmot.sqlite.FeedStore;
 import dev.marmot.sqlite.Migration;
 import dev.marmot.sqlite.OrderedSchema;
-import dev.marmot.sqlite.PreparedMigration;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.TableShape;
+import dev.marmot.sqlite.apply.ApplyTarget;
+import dev.marmot.sqlite.apply.FeedStore;
+import dev.marmot.sqlite.apply.PreparedMigration;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.PageCopy;

@@ -2,13 +2,13 @@ package dev.marmot.sqlite.feed;
 
 import dev.marmot.proto.v1.FeedPiece;
 import dev.marmot.proto.v1.SchemaPart;
-import dev.marmot.sqlite.ApplyTransaction;
-import dev.marmot.sqlite.ApplyTransaction.WriteResult;
 import dev.marmot.sqlite.Migration;
 import dev.marmot.sqlite.OrderedSchema;
-import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.RowImage;
-import dev.marmot.sqlite.apply.SqliteMigration;
+import dev.marmot.sqlite.WriteResult;
+import dev.marmot.sqlite.apply.ApplyTransaction;
+import dev.marmot.sqlite.apply.PreparedMigration;
+import dev.marmot.sqlite.apply.ReplicaRow;
 import dev.marmot.sqlite.backup.BackupSettings;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
@@ -87,7 +87,7 @@ public final class Replay implements AutoCloseable {
     if (!parts.isEmpty()) {
       putBackUnchanged(piece); // while their tables have the same columns
       long position = piece.getPosition();
-      try (SqliteMigration migration =
+      try (PreparedMigration migration =
           copy.store()
               .prepare(
                   Migration.of(new OrderedSchema(parts, piece.getOrigin(), position, position)))) {

@@ -4,9 +4,8 @@
  *
  * <p>{@link dev.marmot.sqlite.hooks.HookSql} is the text of the hooks, {@link
  * dev.marmot.sqlite.hooks.Hooks} brings a file up to it in one transaction, {@link
- * dev.marmot.sqlite.hooks.Cleanup} removes every trace, {@link
- * dev.marmot.sqlite.hooks.DatabaseFile} opens connections. A connection belongs to its caller's
- * thread.
+ * dev.marmot.sqlite.hooks.Cleanup} removes every trace, {@link dev.marmot.sqlite.db.DatabaseFile}
+ * opens connections. A connection belongs to its caller's thread.
  */
 @NullMarked
 package dev.marmot.sqlite.hooks;

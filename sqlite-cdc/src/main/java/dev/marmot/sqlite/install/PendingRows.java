@@ -1,20 +1,20 @@
 package dev.marmot.sqlite.install;
 
-import dev.marmot.sqlite.ApplyTransaction;
-import dev.marmot.sqlite.ApplyTransaction.Held;
-import dev.marmot.sqlite.InstallTransaction.PendingKey;
+import dev.marmot.sqlite.Held;
 import dev.marmot.sqlite.KeyReference;
-import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.RowMove;
 import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.WriteResult;
+import dev.marmot.sqlite.apply.ApplyTransaction;
 import dev.marmot.sqlite.apply.PendingReferences;
-import dev.marmot.sqlite.apply.SqliteTransaction;
+import dev.marmot.sqlite.apply.ReplicaRow;
 import dev.marmot.sqlite.apply.TableWriter;
 import dev.marmot.sqlite.apply.WriteSide;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.SqlConsumer;
+import dev.marmot.sqlite.install.InstallTransaction.PendingKey;
 import dev.marmot.sqlite.kept.HeldRows;
 import dev.marmot.sqlite.schema.CanonicalKey;
 import dev.marmot.sqlite.schema.Sql;
@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PendingRows implements AutoCloseable {
   private final WriteSide side;
-  private final SqliteTransaction transaction;
+  private final ApplyTransaction transaction;
   private final Differences differences;
 
   /** Keys that pending rows have left, with their references. */
@@ -60,7 +60,7 @@ final class PendingRows implements AutoCloseable {
   /** By table, the keys that stay as they are although they are not pending. */
   private final Map<String, Map<RowKey, List<SqliteValue>>> kept = new HashMap<>();
 
-  PendingRows(WriteSide side, SqliteTransaction transaction, Differences differences) {
+  PendingRows(WriteSide side, ApplyTransaction transaction, Differences differences) {
     this.side = side;
     this.transaction = transaction;
     this.differences = differences;
@@ -127,18 +127,18 @@ final class PendingRows implements AutoCloseable {
   }
 
   private void defer(ReplicaRow row) {
-    transaction.merging().orElseThrow().deferrals().defer(row, transaction.state().position() + 1);
+    transaction.merging().deferrals().defer(row, transaction.state().position() + 1);
   }
 
   private void store(ReplicaRow row) {
     if (!row.colliders().isEmpty()) {
       defer(row);
-    } else if (row.write() instanceof ApplyTransaction.WriteResult.Refused refused) {
+    } else if (row.write() instanceof WriteResult.Refused refused) {
       row.hold(0, refused.reason());
     }
   }
 
-  /** Parks the snapshot's rows that hold a {@linkplain ContestedKeys contested} key. */
+  /** Parks the snapshot's rows that hold a contested key. */
   void keepOutChildren(TableDifference difference, TableWriter table) throws SQLException {
     TableSchema theirs = difference.snapshot();
     List<String> key = RowReader.keyNames(theirs);

@@ -1,10 +1,10 @@
 package dev.marmot.sqlite.install;
 
-import dev.marmot.sqlite.ApplyTransaction.Held;
-import dev.marmot.sqlite.ApplyTransaction.WriteResult;
+import dev.marmot.sqlite.Held;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
-import dev.marmot.sqlite.apply.SqliteTransaction;
+import dev.marmot.sqlite.WriteResult;
+import dev.marmot.sqlite.apply.ApplyTransaction;
 import dev.marmot.sqlite.apply.TableWriter;
 import dev.marmot.sqlite.apply.WriteSide;
 import dev.marmot.sqlite.db.Query;
@@ -23,12 +23,12 @@ final class RefusedRows {
   private static final int HELD_AT_ONCE = 100;
 
   private final WriteSide side;
-  private final SqliteTransaction transaction;
+  private final ApplyTransaction transaction;
   private final Differences differences;
   private final PendingRows pending;
 
   RefusedRows(
-      WriteSide side, SqliteTransaction transaction, Differences differences, PendingRows pending) {
+      WriteSide side, ApplyTransaction transaction, Differences differences, PendingRows pending) {
     this.side = side;
     this.transaction = transaction;
     this.differences = differences;

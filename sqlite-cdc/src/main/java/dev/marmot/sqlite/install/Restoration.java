@@ -1,7 +1,7 @@
 package dev.marmot.sqlite.install;
 
 import dev.marmot.sqlite.ReplicaState;
-import dev.marmot.sqlite.apply.SqliteTransaction;
+import dev.marmot.sqlite.apply.ApplyTransaction;
 import dev.marmot.sqlite.apply.TableWriter;
 import dev.marmot.sqlite.apply.WriteSide;
 import dev.marmot.sqlite.bookkeeping.ChangeLog;
@@ -70,7 +70,7 @@ public final class Restoration {
           return count(differences);
         }
         refuseLacking(differences, schema);
-        try (SqliteTransaction transaction = new SqliteTransaction(side, state, publish)) {
+        try (ApplyTransaction transaction = new ApplyTransaction(side, state, publish)) {
           transaction.begin();
           if (side.tables().schema().equals(schema)) {
             if (locked) {

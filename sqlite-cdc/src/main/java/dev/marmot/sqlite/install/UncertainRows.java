@@ -1,6 +1,5 @@
 package dev.marmot.sqlite.install;
 
-import dev.marmot.sqlite.InstallTransaction.Since;
 import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.apply.TableWriter;
@@ -9,6 +8,7 @@ import dev.marmot.sqlite.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.db.CastQuery;
 import dev.marmot.sqlite.hooks.HookSql;
 import dev.marmot.sqlite.hooks.StandbyTrigger;
+import dev.marmot.sqlite.install.InstallTransaction.Since;
 import dev.marmot.sqlite.kept.MovedRows;
 import dev.marmot.sqlite.patch.MergePolicy;
 import dev.marmot.sqlite.patch.PolicyRule;

@@ -1,6 +1,6 @@
 package dev.marmot.sqlite.kept;
 
-import dev.marmot.sqlite.ApplyTransaction.Held;
+import dev.marmot.sqlite.Held;
 import dev.marmot.sqlite.HeldRow;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.codec.Slicer;

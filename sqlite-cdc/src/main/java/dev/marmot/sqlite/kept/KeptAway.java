@@ -1,7 +1,7 @@
 package dev.marmot.sqlite.kept;
 
 import dev.marmot.proto.v1.DeferredKeys;
-import dev.marmot.sqlite.ApplyTransaction.Held;
+import dev.marmot.sqlite.Held;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.db.Query;

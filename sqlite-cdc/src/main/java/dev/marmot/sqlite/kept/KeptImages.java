@@ -1,8 +1,8 @@
 package dev.marmot.sqlite.kept;
 
-import dev.marmot.sqlite.ApplyTransaction.Held;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
+import dev.marmot.sqlite.Held;
 import dev.marmot.sqlite.OrderedSchema;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;

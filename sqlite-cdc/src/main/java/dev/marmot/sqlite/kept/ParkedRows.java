@@ -11,7 +11,7 @@ import java.util.OptionalLong;
 import java.util.function.LongConsumer;
 
 /**
- * The {@linkplain dev.marmot.sqlite.Deferrals deferred keys}. Each has a tombstone, and the
+ * The {@linkplain dev.marmot.sqlite.apply.Deferrals deferred keys}. Each has a tombstone, and the
  * complement of a position in the column {@code origin}. Confined to the thread of its connection.
  */
 public final class ParkedRows implements AutoCloseable {

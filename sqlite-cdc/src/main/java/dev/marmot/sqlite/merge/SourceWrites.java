@@ -1,9 +1,9 @@
 package dev.marmot.sqlite.merge;
 
-import dev.marmot.sqlite.ApplyTransaction.WriteResult;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.WriteResult;
 import dev.marmot.sqlite.apply.WriteSide;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.db.Statements;

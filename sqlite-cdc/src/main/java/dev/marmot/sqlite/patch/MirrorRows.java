@@ -1,6 +1,6 @@
 package dev.marmot.sqlite.patch;
 
-import dev.marmot.sqlite.ApplyTransaction.Held;
+import dev.marmot.sqlite.Held;
 import dev.marmot.sqlite.MergePhase;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;

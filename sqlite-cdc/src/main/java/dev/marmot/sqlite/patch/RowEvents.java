@@ -1,6 +1,6 @@
 package dev.marmot.sqlite.patch;
 
-import dev.marmot.sqlite.DecisionLog.Event;
+import dev.marmot.sqlite.RowEvent;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.codec.ChangeSetCodec;
 import dev.marmot.sqlite.db.Query;
@@ -102,7 +102,7 @@ public final class RowEvents {
     }
   }
 
-  public void add(Event event) throws SQLException {
+  public void add(RowEvent event) throws SQLException {
     add.bind(1, event.position())
         .bind(2, event.file())
         .bind(3, event.kind().name())
@@ -118,18 +118,18 @@ public final class RowEvents {
     clear.update();
   }
 
-  public List<Event> ofKey(long keyHash, long after) throws SQLException {
+  public List<RowEvent> ofKey(long keyHash, long after) throws SQLException {
     return read(ofKey.bind(1, keyHash).bind(2, after));
   }
 
   /** All events of a key, on a connection that cannot write. */
-  public static List<Event> ofKey(Connection connection, long keyHash) throws SQLException {
+  public static List<RowEvent> ofKey(Connection connection, long keyHash) throws SQLException {
     try (Query query = new Query(connection, OF_KEY)) {
       return read(query.bind(1, keyHash).bind(2, -1));
     }
   }
 
-  public List<Event> ofTable(String table, long after) throws SQLException {
+  public List<RowEvent> ofTable(String table, long after) throws SQLException {
     return read(ofTable.bind(1, after).bind(2, Sql.fold(table)));
   }
 
@@ -150,18 +150,18 @@ public final class RowEvents {
             });
   }
 
-  private static List<Event> read(Query query) throws SQLException {
-    List<Event> found = new ArrayList<>();
+  private static List<RowEvent> read(Query query) throws SQLException {
+    List<RowEvent> found = new ArrayList<>();
     query.forEach(row -> found.add(read(row)));
     return found;
   }
 
-  private static Event read(Query.Row row) throws SQLException {
-    return new Event(
+  private static RowEvent read(Query.Row row) throws SQLException {
+    return new RowEvent(
         row.number(0),
         row.number(1),
         row.number(2),
-        Event.Kind.valueOf(row.text(3)),
+        RowEvent.Kind.valueOf(row.text(3)),
         ChangeSetCodec.decode(row.bytes(4)).get(0),
         ChangeSetCodec.decode(row.bytes(5)).get(0));
   }

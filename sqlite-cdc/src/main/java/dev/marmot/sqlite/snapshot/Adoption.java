@@ -148,7 +148,7 @@ public final class Adoption {
         setOrphansAside(target);
         Files.createLink(target, next);
       } finally {
-        StagedCopy.delete(next);
+        StagedReplica.delete(next);
       }
       WalSync.force(target.toAbsolutePath().resolveSibling(""));
     } catch (FileAlreadyExistsException e) {

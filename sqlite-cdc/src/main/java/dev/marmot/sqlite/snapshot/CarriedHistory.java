@@ -1,8 +1,9 @@
 package dev.marmot.sqlite.snapshot;
 
-import dev.marmot.sqlite.DecisionLog;
 import dev.marmot.sqlite.MergePhase;
 import dev.marmot.sqlite.ReplicaState;
+import dev.marmot.sqlite.RowEvent;
+import dev.marmot.sqlite.apply.DecisionLog;
 import dev.marmot.sqlite.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.patch.Decisions;
@@ -28,8 +29,7 @@ public final class CarriedHistory {
   }
 
   /** See {@link DecisionLog#ofKey}; none if the snapshot has no history. */
-  public static List<DecisionLog.Event> events(Connection snapshot, long keyHash)
-      throws SQLException {
+  public static List<RowEvent> events(Connection snapshot, long keyHash) throws SQLException {
     return hasTable(snapshot) ? RowEvents.ofKey(snapshot, keyHash) : List.of();
   }
 

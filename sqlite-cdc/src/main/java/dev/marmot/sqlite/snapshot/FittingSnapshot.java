@@ -34,7 +34,7 @@ public final class FittingSnapshot implements AutoCloseable {
   public void close() {
     if (copied) {
       try {
-        StagedCopy.delete(snapshot.path());
+        StagedReplica.delete(snapshot.path());
       } catch (IOException e) {
         throw new SqliteReplicationException(
             "cannot delete the copy "

@@ -2,8 +2,8 @@ package dev.marmot.sqlite.snapshot;
 
 import dev.marmot.sqlite.MergePhase;
 import dev.marmot.sqlite.ReplicaState;
-import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.Snapshot;
+import dev.marmot.sqlite.WriterEntry;
 import dev.marmot.sqlite.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.content.DatabaseDigest;

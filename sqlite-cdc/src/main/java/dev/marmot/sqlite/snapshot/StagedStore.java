@@ -1,12 +1,12 @@
 package dev.marmot.sqlite.snapshot;
 
-import dev.marmot.sqlite.ApplyTarget;
 import dev.marmot.sqlite.Migration;
-import dev.marmot.sqlite.Outlook;
 import dev.marmot.sqlite.ReplicaState;
-import dev.marmot.sqlite.ReplicaStore.WriterEntry;
-import dev.marmot.sqlite.apply.SqliteMigration;
-import dev.marmot.sqlite.apply.SqliteTransaction;
+import dev.marmot.sqlite.WriterEntry;
+import dev.marmot.sqlite.apply.ApplyTarget;
+import dev.marmot.sqlite.apply.ApplyTransaction;
+import dev.marmot.sqlite.apply.Outlook;
+import dev.marmot.sqlite.apply.PreparedMigration;
 import dev.marmot.sqlite.apply.WriteSide;
 import dev.marmot.sqlite.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
@@ -57,18 +57,18 @@ public final class StagedStore implements ApplyTarget, AutoCloseable {
   }
 
   @Override
-  public SqliteTransaction begin() {
-    SqliteTransaction transaction =
-        new SqliteTransaction(side, state, committed -> state = committed);
+  public ApplyTransaction begin() {
+    ApplyTransaction transaction =
+        new ApplyTransaction(side, state, committed -> state = committed);
     transaction.begin();
     return transaction;
   }
 
   @Override
-  public SqliteMigration prepare(Migration migration) {
+  public PreparedMigration prepare(Migration migration) {
     try {
       SchemaApplier schema = SchemaApplier.ofCopy(connection, hooks, options);
-      return SqliteMigration.prepare(side, schema.to(SchemaTarget.of(migration)), this::begin);
+      return PreparedMigration.prepare(side, schema.to(SchemaTarget.of(migration)), this::begin);
     } catch (SQLException e) {
       throw SqliteReplicationException.cannot("change the schema of the copy", e);
     }

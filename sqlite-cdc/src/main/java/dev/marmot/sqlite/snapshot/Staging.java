@@ -1,12 +1,11 @@
 package dev.marmot.sqlite.snapshot;
 
-import dev.marmot.sqlite.ApplyTransaction.Held;
-import dev.marmot.sqlite.ApplyTransaction.WriteResult;
+import dev.marmot.sqlite.Held;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.SqliteValue;
-import dev.marmot.sqlite.StagedReplica;
+import dev.marmot.sqlite.WriteResult;
 import dev.marmot.sqlite.apply.TableWriter;
 import dev.marmot.sqlite.apply.WriteSide;
 import dev.marmot.sqlite.bookkeeping.Bookkeeping;
@@ -126,7 +125,7 @@ public final class Staging {
       }
     } finally {
       if (!done) {
-        StagedCopy.delete(file);
+        StagedReplica.delete(file);
       }
     }
   }
@@ -163,7 +162,7 @@ public final class Staging {
       return FittingSnapshot.copy(file, snapshot);
     } finally {
       if (!done) {
-        StagedCopy.delete(file);
+        StagedReplica.delete(file);
       }
     }
   }
@@ -198,7 +197,7 @@ public final class Staging {
         if (copy != null) {
           return new Copy(copy, ordered);
         }
-        StagedCopy.delete(file);
+        StagedReplica.delete(file);
       }
     }
   }
@@ -304,7 +303,7 @@ public final class Staging {
               + " WHERE seq NOT IN (SELECT seq FROM main.__marmot_held_back)");
       side.logWasCut();
       side.commit(state, () -> {});
-      return new StagedCopy(
+      return new StagedReplica(
           file,
           copy,
           new StagedStore(copy, side, hooks, options, state),

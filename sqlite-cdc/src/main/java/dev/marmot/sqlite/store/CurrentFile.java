@@ -1,9 +1,8 @@
 package dev.marmot.sqlite.store;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
-import dev.marmot.sqlite.InstallTransaction;
 import dev.marmot.sqlite.ReplicaState;
-import dev.marmot.sqlite.apply.SqliteTransaction;
+import dev.marmot.sqlite.apply.ApplyTransaction;
 import dev.marmot.sqlite.bookkeeping.LaterWrites;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.db.DatabaseFile;
@@ -11,6 +10,7 @@ import dev.marmot.sqlite.db.DatabaseFileException;
 import dev.marmot.sqlite.db.SqliteError;
 import dev.marmot.sqlite.db.Waiting;
 import dev.marmot.sqlite.ddl.capture.FirstTables;
+import dev.marmot.sqlite.install.InstallTransaction;
 import dev.marmot.sqlite.install.Restoration;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import java.io.IOException;
@@ -69,16 +69,15 @@ final class CurrentFile implements AutoCloseable {
   }
 
   /** Begins an apply transaction; does not move. */
-  SqliteTransaction begin() {
-    return begin(SqliteTransaction::begin);
+  ApplyTransaction begin() {
+    return begin(ApplyTransaction::begin);
   }
 
-  SqliteTransaction begin(Consumer<SqliteTransaction> begin) {
+  ApplyTransaction begin(Consumer<ApplyTransaction> begin) {
     while (true) {
       StoreSides sides = sides();
       ReplicaState before = sides.memory().state();
-      SqliteTransaction transaction =
-          new SqliteTransaction(sides.write(), before, sides::committed);
+      ApplyTransaction transaction = new ApplyTransaction(sides.write(), before, sides::committed);
       sides.watch().run("begin the apply transaction", () -> begin.accept(transaction));
       if (sides.equals(sides())
           && before.equals(sides.memory().state())

@@ -1,6 +1,6 @@
 package dev.marmot.sqlite.store;
 
-import dev.marmot.sqlite.apply.SqliteTransaction;
+import dev.marmot.sqlite.apply.ApplyTransaction;
 import dev.marmot.sqlite.apply.WriteSide;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.db.PageCopy;
@@ -65,7 +65,7 @@ public final class MergeView {
   public List<MergeCounts> merge(int self, List<MergeSource> sources, String key, String value) {
     captureSchema();
     List<MergeCounts> counts = new ArrayList<>();
-    try (SqliteTransaction transaction = file.begin()) {
+    try (ApplyTransaction transaction = file.begin()) {
       WriteSide side = file.sides().write();
       transaction.run(
           "merge the files",
@@ -90,7 +90,7 @@ public final class MergeView {
         .run(
             "forget the merged changes",
             () -> {
-              try (SqliteTransaction transaction = file.begin()) {
+              try (ApplyTransaction transaction = file.begin()) {
                 Statements.execute(
                     sides.write().connection(),
                     "UPDATE main.__marmot_change_log SET tbl=" + Hooks.NO_TABLE);

@@ -1,13 +1,13 @@
 package dev.marmot.sqlite.store;
 
 import dev.marmot.sqlite.KnownRows;
-import dev.marmot.sqlite.StagedReplica;
 import dev.marmot.sqlite.content.InitialContent;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.db.Waiting;
 import dev.marmot.sqlite.snapshot.CarriedHistory;
 import dev.marmot.sqlite.snapshot.CopyKind;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
+import dev.marmot.sqlite.snapshot.StagedReplica;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;

@@ -1,6 +1,5 @@
 package dev.marmot.sqlite.store;
 
-import dev.marmot.sqlite.StagedReplica;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.content.Reading;
 import dev.marmot.sqlite.db.DatabaseFile;
@@ -8,6 +7,7 @@ import dev.marmot.sqlite.db.WalSync;
 import dev.marmot.sqlite.hooks.Hooks;
 import dev.marmot.sqlite.schema.TablePatterns;
 import dev.marmot.sqlite.snapshot.CopyKind;
+import dev.marmot.sqlite.snapshot.StagedReplica;
 import dev.marmot.sqlite.snapshot.Staging;
 import java.io.IOException;
 import java.nio.file.Path;

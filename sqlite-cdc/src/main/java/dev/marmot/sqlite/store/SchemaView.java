@@ -5,8 +5,8 @@ import dev.marmot.sqlite.OrderedSchema;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SchemaPreview;
 import dev.marmot.sqlite.Snapshot;
-import dev.marmot.sqlite.apply.SqliteMigration;
-import dev.marmot.sqlite.apply.SqliteTransaction;
+import dev.marmot.sqlite.apply.ApplyTransaction;
+import dev.marmot.sqlite.apply.PreparedMigration;
 import dev.marmot.sqlite.db.ApplicationTransactions;
 import dev.marmot.sqlite.ddl.apply.LostText;
 import dev.marmot.sqlite.ddl.apply.PlannedChange;
@@ -46,9 +46,9 @@ public final class SchemaView implements SchemaPreview {
 
   private final CurrentFile current;
 
-  private final Supplier<SqliteTransaction> transactions;
+  private final Supplier<ApplyTransaction> transactions;
 
-  SchemaView(CurrentFile current, Supplier<SqliteTransaction> transactions) {
+  SchemaView(CurrentFile current, Supplier<ApplyTransaction> transactions) {
     this.transactions = transactions;
     this.current = current;
   }
@@ -193,7 +193,7 @@ public final class SchemaView implements SchemaPreview {
           .run(
               "create what is missing in the schema",
               () -> {
-                try (SqliteMigration migration =
+                try (PreparedMigration migration =
                     current
                         .sides()
                         .prepare(SchemaTarget.recorded(position, position), transactions)) {

@@ -1,22 +1,18 @@
 package dev.marmot.sqlite.store;
 
-import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.CaptureLimits;
 import dev.marmot.sqlite.CapturedChanges;
 import dev.marmot.sqlite.FileFaults;
 import dev.marmot.sqlite.FileInDoubtException;
-import dev.marmot.sqlite.InstallTransaction;
 import dev.marmot.sqlite.Migration;
-import dev.marmot.sqlite.Outlook;
-import dev.marmot.sqlite.PreparedMigration;
 import dev.marmot.sqlite.ReplicaState;
-import dev.marmot.sqlite.ReplicaStore;
-import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.RolledBack;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.Snapshot;
-import dev.marmot.sqlite.StagedReplica;
-import dev.marmot.sqlite.apply.SqliteTransaction;
+import dev.marmot.sqlite.WriterEntry;
+import dev.marmot.sqlite.apply.ApplyTransaction;
+import dev.marmot.sqlite.apply.Outlook;
+import dev.marmot.sqlite.apply.PreparedMigration;
 import dev.marmot.sqlite.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.bookkeeping.LaterWrites;
@@ -30,11 +26,14 @@ import dev.marmot.sqlite.ddl.apply.SchemaTarget;
 import dev.marmot.sqlite.hooks.Hooks;
 import dev.marmot.sqlite.hooks.KeyBlocks;
 import dev.marmot.sqlite.hooks.StandbyTrigger;
+import dev.marmot.sqlite.install.InstallTransaction;
 import dev.marmot.sqlite.install.Restoration;
+import dev.marmot.sqlite.machine.ReplicaStore;
 import dev.marmot.sqlite.settings.ClusterSettings;
 import dev.marmot.sqlite.snapshot.Adoption;
 import dev.marmot.sqlite.snapshot.CopyKind;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
+import dev.marmot.sqlite.snapshot.StagedReplica;
 import dev.marmot.sqlite.table.Declarations;
 import dev.marmot.sqlite.watch.FileStamp;
 import java.io.IOException;
@@ -121,7 +120,7 @@ public final class SqliteReplicaStore implements ReplicaStore {
   }
 
   @Override
-  public SqliteTransaction begin() {
+  public ApplyTransaction begin() {
     file.follow();
     return file.begin();
   }
@@ -129,7 +128,7 @@ public final class SqliteReplicaStore implements ReplicaStore {
   @Override
   public ApplyTransaction beginEchoes() {
     file.follow();
-    return file.begin(SqliteTransaction::beginEchoes);
+    return file.begin(ApplyTransaction::beginEchoes);
   }
 
   @Override
@@ -270,7 +269,7 @@ public final class SqliteReplicaStore implements ReplicaStore {
 
   @Override
   public Outlook outlook() {
-    return new CurrentOutlook(file);
+    return file.sides().write().outlook();
   }
 
   @Override

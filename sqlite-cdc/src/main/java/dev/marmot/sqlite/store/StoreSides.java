@@ -4,8 +4,8 @@ import dev.marmot.sqlite.CaptureLimits;
 import dev.marmot.sqlite.CapturedChanges;
 import dev.marmot.sqlite.HeldBackRow;
 import dev.marmot.sqlite.ReplicaState;
-import dev.marmot.sqlite.apply.SqliteMigration;
-import dev.marmot.sqlite.apply.SqliteTransaction;
+import dev.marmot.sqlite.apply.ApplyTransaction;
+import dev.marmot.sqlite.apply.PreparedMigration;
 import dev.marmot.sqlite.apply.WriteSide;
 import dev.marmot.sqlite.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.bookkeeping.BookkeepingMemory;
@@ -30,7 +30,7 @@ import dev.marmot.sqlite.hooks.Hooks;
 import dev.marmot.sqlite.hooks.IncrementSql;
 import dev.marmot.sqlite.hooks.KeyBlocks;
 import dev.marmot.sqlite.hooks.StandbyTrigger;
-import dev.marmot.sqlite.install.SqliteInstall;
+import dev.marmot.sqlite.install.InstallTransaction;
 import dev.marmot.sqlite.patch.BeforeImages;
 import dev.marmot.sqlite.patch.MergePolicy;
 import dev.marmot.sqlite.schema.DatabaseSchema;
@@ -212,11 +212,12 @@ record StoreSides(
     committed(now);
   }
 
-  SqliteMigration prepare(SchemaTarget target, Supplier<SqliteTransaction> transactions) {
+  PreparedMigration prepare(SchemaTarget target, Supplier<ApplyTransaction> transactions) {
     return watch.use(
         "change the schema",
         () ->
-            SqliteMigration.prepare(write, schema.orElseThrow().apply().to(target), transactions));
+            PreparedMigration.prepare(
+                write, schema.orElseThrow().apply().to(target), transactions));
   }
 
   /**
@@ -224,16 +225,16 @@ record StoreSides(
    *
    * @param transactions begins an apply transaction
    */
-  SqliteInstall install(
+  InstallTransaction install(
       SqliteSnapshot from,
       Staging staging,
       StoreOptions options,
-      Supplier<SqliteTransaction> transactions)
+      Supplier<ApplyTransaction> transactions)
       throws SQLException, IOException {
     while (true) {
       if (schema.isPresent()) {
         try (Connection donor = from.connect();
-            SqliteMigration migration =
+            PreparedMigration migration =
                 prepare(SchemaTarget.of(donor, from.state().position()), transactions)) {
           migration.runBefore(donor);
         }
@@ -243,10 +244,10 @@ record StoreSides(
       long seen = memory.state().position();
       FittingSnapshot snapshot =
           staging.fit(from, file.map(KnownFile::pending).orElse(List.of()), seen);
-      SqliteInstall install = null;
+      InstallTransaction install = null;
       try {
         install =
-            SqliteInstall.begin(
+            InstallTransaction.begin(
                 write,
                 snapshot,
                 options,

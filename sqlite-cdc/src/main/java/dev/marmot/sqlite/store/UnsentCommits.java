@@ -6,7 +6,7 @@ import dev.marmot.sqlite.ReplicaState.LastApplied;
 import dev.marmot.sqlite.RolledBack;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
-import dev.marmot.sqlite.apply.SqliteTransaction;
+import dev.marmot.sqlite.apply.ApplyTransaction;
 import dev.marmot.sqlite.apply.TableWriter;
 import dev.marmot.sqlite.apply.WriteSide;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
@@ -50,7 +50,7 @@ final class UnsentCommits {
   private RolledBack discardNow(SqliteSnapshot snapshot, int self) throws SQLException {
     ReplicaState theirs = snapshot.state();
     RolledBack result;
-    try (SqliteTransaction transaction = file.begin()) {
+    try (ApplyTransaction transaction = file.begin()) {
       ReplicaState mine = file.sides().memory().state();
       LastApplied last = theirs.lastOf(self);
       long sent = Math.max(mine.newestOwnSeq(), last.file() == mine.file() ? last.maxSeq() : 0);
@@ -90,7 +90,7 @@ final class UnsentCommits {
     }
   }
 
-  private void keepRows(SqliteTransaction transaction, long sent, int self, ReplicaState theirs)
+  private void keepRows(ApplyTransaction transaction, long sent, int self, ReplicaState theirs)
       throws SQLException {
     WriteSide side = file.sides().write();
     side.pending().settleUpTo(sent);
@@ -142,7 +142,7 @@ final class UnsentCommits {
   }
 
   private void weakenNow() throws SQLException {
-    try (SqliteTransaction transaction = file.begin()) {
+    try (ApplyTransaction transaction = file.begin()) {
       WriteSide side = file.sides().write();
       Statements.execute(
           side.connection(),

@@ -1,6 +1,6 @@
 /**
- * The production {@link dev.marmot.sqlite.ReplicaStore}: a SQLite file that an application is
- * using, as the protocol sees it.
+ * The production {@link dev.marmot.sqlite.machine.ReplicaStore}: a SQLite file that an application
+ * is using, as the state machine sees it.
  *
  * <p>Main type: {@link dev.marmot.sqlite.store.SqliteReplicaStore}. It joins {@code capture},
  * {@code apply}, {@code snapshot}, {@code install} and {@code content}, and holds three

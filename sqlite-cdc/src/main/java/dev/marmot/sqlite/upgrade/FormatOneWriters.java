@@ -1,6 +1,6 @@
 package dev.marmot.sqlite.upgrade;
 
-import dev.marmot.sqlite.ReplicaStore.WriterEntry;
+import dev.marmot.sqlite.WriterEntry;
 import dev.marmot.sqlite.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.db.OwnTable;
 import dev.marmot.sqlite.db.Query;

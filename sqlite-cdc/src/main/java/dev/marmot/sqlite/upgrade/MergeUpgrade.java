@@ -2,7 +2,7 @@ package dev.marmot.sqlite.upgrade;
 
 import dev.marmot.sqlite.MergePhase;
 import dev.marmot.sqlite.ReplicaState;
-import dev.marmot.sqlite.ReplicaStore.WriterEntry;
+import dev.marmot.sqlite.WriterEntry;
 import dev.marmot.sqlite.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.bookkeeping.WriterEntries;
 import dev.marmot.sqlite.db.DatabaseFile;

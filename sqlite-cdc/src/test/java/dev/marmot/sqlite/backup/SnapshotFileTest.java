@@ -3,9 +3,9 @@ package dev.marmot.sqlite.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.marmot.sqlite.StagedReplica;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
+import dev.marmot.sqlite.snapshot.StagedReplica;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.nio.file.Files;
 import java.nio.file.Path;

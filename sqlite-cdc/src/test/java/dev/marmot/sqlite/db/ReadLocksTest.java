@@ -2,7 +2,7 @@ package dev.marmot.sqlite.db;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.marmot.sqlite.Outlook.OpenTransactions;
+import dev.marmot.sqlite.OpenTransactions;
 import java.io.BufferedReader;
 import java.io.BufferedWriter;
 import java.nio.file.Path;

@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
-import dev.marmot.sqlite.StagedReplica;
 import dev.marmot.sqlite.TableShape;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.schema.TablePatterns;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
+import dev.marmot.sqlite.snapshot.StagedReplica;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.nio.file.Path;
 import java.sql.Connection;

@@ -2,7 +2,7 @@ package dev.marmot.sqlite.patch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.marmot.sqlite.DecisionLog.Event;
+import dev.marmot.sqlite.RowEvent;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.TableShape;
@@ -29,12 +29,12 @@ class RowEventsTest {
       events.add(move(6, 7, 7));
       Statements.execute(mirror, "UPDATE __marmot__event SET before=x'ff' WHERE position<=2");
 
-      assertThat(events.ofKey(7, 2)).extracting(Event::position).containsExactly(3L, 5L, 6L);
+      assertThat(events.ofKey(7, 2)).extracting(RowEvent::position).containsExactly(3L, 5L, 6L);
     }
   }
 
-  private static Event move(long position, long from, long to) {
-    return new Event(0, position, 1, Event.Kind.CHANGED, row(from), row(to));
+  private static RowEvent move(long position, long from, long to) {
+    return new RowEvent(0, position, 1, RowEvent.Kind.CHANGED, row(from), row(to));
   }
 
   private static RowImage row(long key) {

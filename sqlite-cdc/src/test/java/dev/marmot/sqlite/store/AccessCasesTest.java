@@ -3,8 +3,8 @@ package dev.marmot.sqlite.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.ReplicaState;
+import dev.marmot.sqlite.apply.ApplyTransaction;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;

@@ -3,8 +3,8 @@ package dev.marmot.sqlite.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.apply.ApplyTransaction;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.content.InitialContent;

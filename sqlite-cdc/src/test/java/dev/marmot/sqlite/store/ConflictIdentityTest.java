@@ -2,12 +2,12 @@ package dev.marmot.sqlite.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
-import dev.marmot.sqlite.InstallTransaction;
 import dev.marmot.sqlite.RowImage;
-import dev.marmot.sqlite.StagedReplica;
+import dev.marmot.sqlite.apply.ApplyTransaction;
+import dev.marmot.sqlite.install.InstallTransaction;
+import dev.marmot.sqlite.snapshot.StagedReplica;
 import dev.marmot.sqlite.upgrade.FileUpgrade;
 import java.sql.SQLException;
 import java.util.List;

@@ -2,10 +2,10 @@ package dev.marmot.sqlite.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
 import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.apply.ApplyTransaction;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.kept.RemovedRow;
 import dev.marmot.sqlite.schema.TablePatterns;
@@ -294,7 +294,7 @@ final class ConflictRetentionTest {
   void ruleCascade_silencesOrphans_butNoOtherRemoval() throws SQLException {
     run("DELETE FROM t");
     try (ApplyTransaction tx = store.begin()) {
-      tx.merging().orElseThrow().changePolicy("1 merge *; cascade T");
+      tx.merging().changePolicy("1 merge *; cascade T");
       tx.commit();
     }
     log(Reason.ORPHANED, 1);

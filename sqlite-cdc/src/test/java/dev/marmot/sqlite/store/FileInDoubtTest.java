@@ -3,8 +3,8 @@ package dev.marmot.sqlite.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.FileInDoubtException;
+import dev.marmot.sqlite.apply.ApplyTransaction;
 import dev.marmot.sqlite.snapshot.Adoption;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,9 +1,9 @@
 package dev.marmot.sqlite.store;
 
-import dev.marmot.sqlite.InstallTransaction;
-import dev.marmot.sqlite.StagedReplica;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.install.InstallTransaction;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
+import dev.marmot.sqlite.snapshot.StagedReplica;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;

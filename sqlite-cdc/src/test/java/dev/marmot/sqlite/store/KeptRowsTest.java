@@ -2,16 +2,16 @@ package dev.marmot.sqlite.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.marmot.sqlite.ApplyTransaction;
-import dev.marmot.sqlite.ApplyTransaction.Held;
-import dev.marmot.sqlite.ApplyTransaction.WriteResult;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
 import dev.marmot.sqlite.ConflictHead;
+import dev.marmot.sqlite.Held;
 import dev.marmot.sqlite.HeldRow;
 import dev.marmot.sqlite.KeptCounts;
 import dev.marmot.sqlite.LoggedConflict;
 import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.WriteResult;
+import dev.marmot.sqlite.apply.ApplyTransaction;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.schema.TablePatterns;
 import java.nio.charset.StandardCharsets;

@@ -2,8 +2,8 @@ package dev.marmot.sqlite.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.apply.ApplyTransaction;
 import java.sql.SQLException;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -2,9 +2,9 @@ package dev.marmot.sqlite.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.CapturedChanges;
 import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.apply.ApplyTransaction;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import java.nio.file.Path;

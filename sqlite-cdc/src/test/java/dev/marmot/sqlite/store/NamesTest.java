@@ -2,13 +2,13 @@ package dev.marmot.sqlite.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.marmot.sqlite.InstallTransaction;
 import dev.marmot.sqlite.RowImage;
-import dev.marmot.sqlite.StagedReplica;
 import dev.marmot.sqlite.content.Reading;
 import dev.marmot.sqlite.hooks.HookSql;
+import dev.marmot.sqlite.install.InstallTransaction;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
+import dev.marmot.sqlite.snapshot.StagedReplica;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,20 +1,20 @@
 package dev.marmot.sqlite.store;
 
-import dev.marmot.sqlite.ApplyTarget;
-import dev.marmot.sqlite.ApplyTransaction;
-import dev.marmot.sqlite.ApplyTransaction.WriteResult;
 import dev.marmot.sqlite.CaptureLimits;
 import dev.marmot.sqlite.CapturedChanges;
-import dev.marmot.sqlite.InstallTransaction;
-import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.Snapshot;
+import dev.marmot.sqlite.WriteResult;
+import dev.marmot.sqlite.apply.ApplyTarget;
+import dev.marmot.sqlite.apply.ApplyTransaction;
+import dev.marmot.sqlite.apply.ReplicaRow;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.codec.ChangeSetCodec;
 import dev.marmot.sqlite.codec.Slicer;
 import dev.marmot.sqlite.content.DatabaseDigest;
+import dev.marmot.sqlite.install.InstallTransaction;
 import dev.marmot.sqlite.keys.KeyOwner;
 import dev.marmot.sqlite.schema.SchemaReader;
 import java.nio.file.Files;
@@ -216,11 +216,11 @@ public final class Replica implements AutoCloseable {
   }
 
   static List<RowImage> deferred(ApplyTransaction transaction) {
-    return transaction.merging().orElseThrow().deferrals().keys();
+    return transaction.merging().deferrals().keys();
   }
 
   static void defer(ApplyTransaction transaction, RowImage image, long position) {
-    transaction.merging().orElseThrow().deferrals().defer(transaction.row(image), position);
+    transaction.merging().deferrals().defer(transaction.row(image), position);
   }
 
   /** Applies a change set of this node to a copy that this node staged. */

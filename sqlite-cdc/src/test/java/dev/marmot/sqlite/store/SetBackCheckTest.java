@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.FileInDoubtException;
+import dev.marmot.sqlite.apply.ApplyTransaction;
 import dev.marmot.sqlite.db.Statements;
 import java.io.IOException;
 import java.nio.file.Files;

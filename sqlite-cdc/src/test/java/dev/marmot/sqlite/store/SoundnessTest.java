@@ -3,14 +3,14 @@ package dev.marmot.sqlite.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.marmot.sqlite.InstallTransaction;
-import dev.marmot.sqlite.StagedReplica;
 import dev.marmot.sqlite.content.DatabaseDigest;
 import dev.marmot.sqlite.doctor.Doctor;
 import dev.marmot.sqlite.doctor.Report;
+import dev.marmot.sqlite.install.InstallTransaction;
 import dev.marmot.sqlite.schema.TablePatterns;
 import dev.marmot.sqlite.snapshot.Adoption;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
+import dev.marmot.sqlite.snapshot.StagedReplica;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;

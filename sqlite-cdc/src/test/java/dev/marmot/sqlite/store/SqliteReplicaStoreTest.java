@@ -4,17 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import dev.marmot.sqlite.ApplyTransaction;
-import dev.marmot.sqlite.ApplyTransaction.WriteResult;
 import dev.marmot.sqlite.CaptureLimits;
 import dev.marmot.sqlite.CapturedChanges;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.LogRow;
-import dev.marmot.sqlite.ReplicaRow;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
-import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.WriteResult;
+import dev.marmot.sqlite.WriterEntry;
+import dev.marmot.sqlite.apply.ApplyTransaction;
+import dev.marmot.sqlite.apply.ReplicaRow;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import java.sql.SQLException;
@@ -283,7 +283,7 @@ final class SqliteReplicaStoreTest extends WithReplicas {
           .extracting(RowImage::key)
           .containsExactly(image.key());
       assertThat(transaction.row(image).hidden().orElseThrow().values()).isEqualTo(image.values());
-      transaction.merging().orElseThrow().deferrals().remove(transaction.row(image));
+      transaction.merging().deferrals().remove(transaction.row(image));
       transaction.row(image).unhide();
       transaction.row(image).unskip();
       transaction.row(image).unhold();

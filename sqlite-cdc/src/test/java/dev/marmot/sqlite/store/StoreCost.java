@@ -1,8 +1,8 @@
 package dev.marmot.sqlite.store;
 
-import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.CapturedChanges;
 import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.apply.ApplyTransaction;
 import dev.marmot.sqlite.codec.ChangeSetCodec;
 import dev.marmot.sqlite.codec.Slicer;
 import java.lang.management.ManagementFactory;

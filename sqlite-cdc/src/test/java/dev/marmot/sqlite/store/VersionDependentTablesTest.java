@@ -2,11 +2,10 @@ package dev.marmot.sqlite.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.Migration;
 import dev.marmot.sqlite.OrderedSchema;
-import dev.marmot.sqlite.PreparedMigration;
-import dev.marmot.sqlite.StagedReplica;
+import dev.marmot.sqlite.apply.ApplyTransaction;
+import dev.marmot.sqlite.apply.PreparedMigration;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.doctor.Doctor;
@@ -14,6 +13,7 @@ import dev.marmot.sqlite.hooks.TestFile;
 import dev.marmot.sqlite.schema.TablePatterns;
 import dev.marmot.sqlite.schema.VersionPolicy;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
+import dev.marmot.sqlite.snapshot.StagedReplica;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;

@@ -2,12 +2,12 @@ package dev.marmot.sqlite.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.marmot.sqlite.InstallTransaction;
 import dev.marmot.sqlite.RowImage;
-import dev.marmot.sqlite.StagedReplica;
 import dev.marmot.sqlite.ddl.apply.PlannedChange;
 import dev.marmot.sqlite.doctor.Doctor;
+import dev.marmot.sqlite.install.InstallTransaction;
 import dev.marmot.sqlite.schema.TablePatterns;
+import dev.marmot.sqlite.snapshot.StagedReplica;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import org.junit.jupiter.api.Tag;

@@ -2,10 +2,10 @@ package dev.marmot.sqlite.table;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.apply.ApplyTransaction;
 import dev.marmot.sqlite.store.Replica;
 import dev.marmot.sqlite.table.RowReader.StoredRow;
 import java.nio.file.Path;

@@ -3,7 +3,6 @@ package dev.marmot.sqlite.upgrade;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.marmot.proto.v1.FeedPiece;
-import dev.marmot.sqlite.StagedReplica;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.db.Statements;
@@ -11,6 +10,7 @@ import dev.marmot.sqlite.feed.Mirror;
 import dev.marmot.sqlite.feed.MirrorReader;
 import dev.marmot.sqlite.feed.Spool;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
+import dev.marmot.sqlite.snapshot.StagedReplica;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.nio.file.Path;
 import java.sql.Connection;

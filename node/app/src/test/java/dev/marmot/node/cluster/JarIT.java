@@ -2,7 +2,7 @@ package dev.marmot.node.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.marmot.node.replication.order.ProtocolRules;
+import dev.marmot.sqlite.ProtocolRules;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

@@ -2,7 +2,7 @@ package dev.marmot.node.reference;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.marmot.node.replication.order.ProtocolRules.Rule;
+import dev.marmot.sqlite.ProtocolRules.Rule;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;

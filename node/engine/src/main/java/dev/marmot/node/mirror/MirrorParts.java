@@ -1,8 +1,8 @@
 package dev.marmot.node.mirror;
 
 import dev.marmot.node.replication.order.ChunkIndex;
-import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.raft.OrderedLogs;
+import dev.marmot.sqlite.ProtocolRules;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.time.Instant;
 

@@ -2,10 +2,10 @@ package dev.marmot.node.mirror;
 
 import dev.marmot.node.replication.apply.MirrorApplier;
 import dev.marmot.node.replication.order.ChunkIndex;
-import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.LogPosition;
 import dev.marmot.raft.OrderedLogs;
+import dev.marmot.sqlite.ProtocolRules;
 import dev.marmot.sqlite.ReplicaState;
 
 /**

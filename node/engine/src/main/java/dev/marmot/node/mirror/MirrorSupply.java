@@ -6,7 +6,7 @@ import dev.marmot.node.replication.order.ChunkIndex;
 import dev.marmot.sqlite.ChecksumMismatchException;
 import dev.marmot.sqlite.KnownRows;
 import dev.marmot.sqlite.RowImage;
-import dev.marmot.sqlite.StagedReplica;
+import dev.marmot.sqlite.snapshot.StagedReplica;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.feed.Mirror;
 import dev.marmot.sqlite.feed.Seed;

@@ -1,12 +1,12 @@
 package dev.marmot.node.replication;
 
 import dev.marmot.node.replication.apply.Planner;
-import dev.marmot.node.replication.apply.StateMachine;
 import dev.marmot.node.replication.order.ChunkIndex;
-import dev.marmot.node.replication.order.ProtocolRules;
-import dev.marmot.node.replication.order.ProtocolRules.Rule;
 import dev.marmot.raft.OrderedLogs;
+import dev.marmot.sqlite.ProtocolRules;
+import dev.marmot.sqlite.ProtocolRules.Rule;
 import dev.marmot.sqlite.Snapshot;
+import dev.marmot.sqlite.StateMachine;
 import java.util.HashSet;
 import java.util.Set;
 

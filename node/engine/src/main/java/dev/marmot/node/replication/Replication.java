@@ -2,13 +2,10 @@ package dev.marmot.node.replication;
 
 import dev.marmot.node.replication.apply.Applier;
 import dev.marmot.node.replication.apply.CacheRelease;
-import dev.marmot.node.replication.apply.HeldRetry;
 import dev.marmot.node.replication.apply.OwnWrites;
 import dev.marmot.node.replication.apply.Rhythm;
-import dev.marmot.node.replication.apply.SqliteStateMachine;
 import dev.marmot.node.replication.order.DecidedAhead;
 import dev.marmot.node.replication.order.OlderCopyCheck;
-import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.node.replication.origin.Origin;
 import dev.marmot.node.replication.origin.Pace;
 import dev.marmot.node.replication.retention.LogMaintenance;
@@ -16,10 +13,12 @@ import dev.marmot.proto.v1.Fence;
 import dev.marmot.raft.OrderedLogs;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.OrderedSchema;
-import dev.marmot.sqlite.Outlook;
+import dev.marmot.sqlite.ProtocolRules;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.Snapshot;
 import dev.marmot.sqlite.codec.ChangeSetCodec;
+import dev.marmot.sqlite.machine.HeldRetry;
+import dev.marmot.sqlite.machine.SqliteStateMachine;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -92,10 +91,12 @@ final class Replication implements AutoCloseable {
             parts.counter()::isForeign);
     this.guard = new OlderCopyGuard(parts.self(), check, watchers.olderCopy());
     this.pace = new Pace(parts.applying().maxRows(), parts.applying().maxHold());
-    Outlook outlook = parts.store().outlook();
     this.rhythm =
-        new Rhythm(outlook::otherCommits, outlook::openTransactions, parts.applying().patience());
-    this.cache = new CacheRelease(outlook::releaseMemory);
+        new Rhythm(
+            () -> parts.store().outlook().otherCommits(),
+            () -> parts.store().outlook().openTransactions(),
+            parts.applying().patience());
+    this.cache = new CacheRelease(() -> parts.store().outlook().releaseMemory());
     this.events = new ApplierEvents(rhythm, watchers, this::decided, this::ownWrites);
     this.machine = new SqliteStateMachine(parts.self(), parts.store(), ProtocolRules.ALL);
     this.applier =

@@ -5,7 +5,7 @@ import dev.marmot.node.replication.order.ChunkIndex;
 import dev.marmot.node.replication.order.EpochCounter;
 import dev.marmot.node.replication.origin.OriginOptions;
 import dev.marmot.node.replication.retention.Skips;
-import dev.marmot.sqlite.ReplicaStore;
+import dev.marmot.sqlite.machine.ReplicaStore;
 
 /**
  * What is there before the logs are. Immutable.

@@ -1,6 +1,6 @@
 package dev.marmot.node.replication;
 
-import dev.marmot.node.replication.order.ChangeSet;
+import dev.marmot.sqlite.ChangeSet;
 
 /** Is told how long replication takes. Implementations are thread-safe, quick, and never throw. */
 public interface Timings {

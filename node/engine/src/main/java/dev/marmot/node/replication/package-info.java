@@ -5,7 +5,7 @@
  *
  * <p>Main type: {@link dev.marmot.node.replication.Replicator}, which joins them and owns their two
  * threads. Written against {@link dev.marmot.raft.OrderedLogs} and {@link
- * dev.marmot.sqlite.ReplicaStore} only, so that the simulation runs the same code. The rules are
+ * dev.marmot.sqlite.StateMachine} only, so that the simulation runs the same code. The rules are
  * those of docs/internals/protocol.md.
  */
 @NullMarked

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.WriteYieldedException;
+import dev.marmot.sqlite.apply.ApplyTransaction;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.db.ApplicationTransactions;
 import dev.marmot.sqlite.keys.KeyOwner;

@@ -2,7 +2,6 @@ package dev.marmot.node.simulation;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.marmot.node.replication.order.ChangeSetId;
 import dev.marmot.node.simulation.Coverage.Event;
 import dev.marmot.proto.v1.Chunk;
 import dev.marmot.proto.v1.OrderItem;
@@ -11,6 +10,7 @@ import dev.marmot.proto.v1.Record;
 import dev.marmot.proto.v1.ShardEntry;
 import dev.marmot.raft.LogId;
 import dev.marmot.sqlite.CapturedChanges;
+import dev.marmot.sqlite.ChangeSetId;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
 import java.util.ArrayDeque;
 import java.util.Deque;

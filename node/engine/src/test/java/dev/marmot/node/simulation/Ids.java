@@ -1,7 +1,7 @@
 package dev.marmot.node.simulation;
 
-import dev.marmot.node.replication.order.ChangeSetId;
 import dev.marmot.proto.v1.ChangeSetRef;
+import dev.marmot.sqlite.ChangeSetId;
 
 /** Reads ids from the wire. */
 final class Ids {

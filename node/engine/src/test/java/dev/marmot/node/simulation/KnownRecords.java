@@ -2,13 +2,13 @@ package dev.marmot.node.simulation;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.marmot.node.replication.order.ChangeSetId;
 import dev.marmot.proto.v1.Chunk;
 import dev.marmot.proto.v1.OrderItem;
 import dev.marmot.proto.v1.OrderLogEntry;
 import dev.marmot.proto.v1.Record;
 import dev.marmot.proto.v1.ShardEntry;
 import dev.marmot.raft.LogId;
+import dev.marmot.sqlite.ChangeSetId;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

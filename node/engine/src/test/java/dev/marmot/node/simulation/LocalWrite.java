@@ -1,6 +1,6 @@
 package dev.marmot.node.simulation;
 
-import dev.marmot.node.replication.order.ChangeSetId;
+import dev.marmot.sqlite.ChangeSetId;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;

@@ -1,9 +1,9 @@
 package dev.marmot.node.simulation;
 
-import dev.marmot.node.replication.apply.Plan;
-import dev.marmot.node.replication.apply.StateMachine;
+import dev.marmot.sqlite.Plan;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.Snapshot;
+import dev.marmot.sqlite.StateMachine;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.Optional;

@@ -1,8 +1,8 @@
 package dev.marmot.node.simulation;
 
-import dev.marmot.node.replication.apply.Plan;
-import dev.marmot.node.replication.apply.Plan.Action;
-import dev.marmot.node.replication.order.ChangeSet;
+import dev.marmot.sqlite.ChangeSet;
+import dev.marmot.sqlite.Plan;
+import dev.marmot.sqlite.Plan.Action;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
 import java.util.ArrayDeque;

@@ -1,16 +1,16 @@
 package dev.marmot.node.simulation;
 
-import dev.marmot.node.replication.apply.Plan;
-import dev.marmot.node.replication.apply.Plan.Action;
-import dev.marmot.node.replication.apply.StateMachine;
-import dev.marmot.node.replication.order.ChangeSet;
-import dev.marmot.node.replication.order.ProtocolRules;
-import dev.marmot.node.replication.order.ProtocolRules.Rule;
+import dev.marmot.sqlite.ChangeSet;
 import dev.marmot.sqlite.ChangeSource;
+import dev.marmot.sqlite.Plan;
+import dev.marmot.sqlite.Plan.Action;
+import dev.marmot.sqlite.ProtocolRules;
+import dev.marmot.sqlite.ProtocolRules.Rule;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
 import dev.marmot.sqlite.RolledBack;
 import dev.marmot.sqlite.Snapshot;
+import dev.marmot.sqlite.StateMachine;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;

@@ -3,7 +3,7 @@ package dev.marmot.node.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.marmot.node.reference.SourceTree;
-import dev.marmot.node.replication.order.ProtocolRules.Rule;
+import dev.marmot.sqlite.ProtocolRules.Rule;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;

@@ -2,13 +2,13 @@ package dev.marmot.node.simulation;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.marmot.node.replication.order.ChangeSetId;
 import dev.marmot.node.simulation.Captures.Capture;
 import dev.marmot.node.simulation.Coverage.Event;
 import dev.marmot.proto.v1.Epoch;
 import dev.marmot.proto.v1.OrderItem;
 import dev.marmot.proto.v1.OrderLogEntry;
 import dev.marmot.proto.v1.Record;
+import dev.marmot.sqlite.ChangeSetId;
 import dev.marmot.sqlite.LogRow;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.ReplicaState.LastApplied;

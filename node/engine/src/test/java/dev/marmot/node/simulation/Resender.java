@@ -2,10 +2,10 @@ package dev.marmot.node.simulation;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import dev.marmot.node.replication.order.ChangeSetId;
 import dev.marmot.proto.v1.Chunk;
 import dev.marmot.proto.v1.ShardEntry;
 import dev.marmot.raft.LogId;
+import dev.marmot.sqlite.ChangeSetId;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.codec.ChangeSetCodec;
 import java.util.ArrayList;

@@ -1,18 +1,18 @@
 package dev.marmot.node.simulation;
 
 import com.google.protobuf.ByteString;
-import dev.marmot.node.replication.order.ChangeSetId;
 import dev.marmot.node.replication.order.EntryBuilder;
-import dev.marmot.node.replication.order.EpochNumber;
 import dev.marmot.node.replication.order.OlderCopyException;
-import dev.marmot.node.replication.order.ProtocolRules;
-import dev.marmot.node.replication.order.ProtocolRules.Rule;
 import dev.marmot.node.replication.origin.OriginOptions;
 import dev.marmot.proto.v1.Epoch;
 import dev.marmot.proto.v1.OrderItem;
 import dev.marmot.proto.v1.Record;
 import dev.marmot.raft.LogId;
 import dev.marmot.sqlite.CaptureLimits;
+import dev.marmot.sqlite.ChangeSetId;
+import dev.marmot.sqlite.EpochNumber;
+import dev.marmot.sqlite.ProtocolRules;
+import dev.marmot.sqlite.ProtocolRules.Rule;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.codec.ChangeSetCodec;
 import java.time.Duration;

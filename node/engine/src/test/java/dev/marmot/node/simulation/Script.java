@@ -2,8 +2,8 @@ package dev.marmot.node.simulation;
 
 import static java.util.stream.Collectors.joining;
 
-import dev.marmot.node.replication.order.ProtocolRules.Rule;
 import dev.marmot.node.simulation.ScriptPhrases.Line;
+import dev.marmot.sqlite.ProtocolRules.Rule;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -1,9 +1,9 @@
 package dev.marmot.node.simulation;
 
-import dev.marmot.node.replication.order.ProtocolRules;
-import dev.marmot.node.replication.order.ProtocolRules.Rule;
 import dev.marmot.node.replication.origin.OriginOptions;
 import dev.marmot.sqlite.CaptureLimits;
+import dev.marmot.sqlite.ProtocolRules;
+import dev.marmot.sqlite.ProtocolRules.Rule;
 import java.time.Duration;
 import java.util.Set;
 import java.util.random.RandomGenerator;

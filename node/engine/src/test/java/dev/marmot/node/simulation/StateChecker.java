@@ -1,10 +1,10 @@
 package dev.marmot.node.simulation;
 
-import dev.marmot.node.replication.apply.Plan;
-import dev.marmot.node.replication.apply.Plan.Action;
-import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.node.simulation.Coverage.Event;
 import dev.marmot.node.simulation.OrderReference.Accepted;
+import dev.marmot.sqlite.ChangeSet;
+import dev.marmot.sqlite.Plan;
+import dev.marmot.sqlite.Plan.Action;
 import dev.marmot.sqlite.ReplicaState;
 import java.util.ArrayList;
 import java.util.List;

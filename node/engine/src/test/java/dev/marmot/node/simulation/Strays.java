@@ -2,7 +2,6 @@ package dev.marmot.node.simulation;
 
 import com.google.protobuf.ByteString;
 import dev.marmot.node.replication.order.EntryBuilder;
-import dev.marmot.node.replication.order.EpochNumber;
 import dev.marmot.node.replication.retention.Removal;
 import dev.marmot.node.simulation.Coverage.Event;
 import dev.marmot.proto.v1.ChangeSetRef;
@@ -11,6 +10,7 @@ import dev.marmot.proto.v1.OrderItem;
 import dev.marmot.proto.v1.OrderLogEntry;
 import dev.marmot.proto.v1.Record;
 import dev.marmot.raft.LogId;
+import dev.marmot.sqlite.EpochNumber;
 import dev.marmot.sqlite.ReplicaState;
 import java.util.List;
 import java.util.SplittableRandom;

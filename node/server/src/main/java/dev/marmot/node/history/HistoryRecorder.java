@@ -1,12 +1,12 @@
 package dev.marmot.node.history;
 
 import dev.marmot.node.replication.Timings;
-import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.proto.v1.HistoryReply;
 import dev.marmot.proto.v1.HistoryRequest;
 import dev.marmot.proto.v1.MemberStatus;
 import dev.marmot.raft.JobThread;
 import dev.marmot.raft.NodeId;
+import dev.marmot.sqlite.ChangeSet;
 import dev.marmot.sqlite.ddl.model.SchemaChange.Step;
 import java.time.Duration;
 import java.util.List;

@@ -2,11 +2,11 @@ package dev.marmot.node.metrics;
 
 import dev.marmot.node.config.OtlpTarget;
 import dev.marmot.node.replication.Timings;
-import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.proto.v1.ShardsReply;
 import dev.marmot.proto.v1.SinksReply;
 import dev.marmot.proto.v1.StatusReply;
 import dev.marmot.proto.v1.VerifyReply;
+import dev.marmot.sqlite.ChangeSet;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.ddl.model.SchemaChange.Step;
 import io.micrometer.core.instrument.Counter;

@@ -2,7 +2,6 @@ package dev.marmot.node.upgrade;
 
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.identity.NodeDirectory;
-import dev.marmot.node.replication.order.EpochNumber;
 import dev.marmot.node.replication.order.StartNumber;
 import dev.marmot.node.replication.order.Starts;
 import dev.marmot.node.upgrade.Upgrade.Step;
@@ -11,6 +10,7 @@ import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.proto.v1.OpenedEpochs;
 import dev.marmot.raft.file.DurableFile;
 import dev.marmot.raft.file.FileTrees;
+import dev.marmot.sqlite.EpochNumber;
 import dev.marmot.sqlite.upgrade.FormatOneFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

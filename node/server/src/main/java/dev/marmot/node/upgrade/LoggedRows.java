@@ -1,22 +1,22 @@
 package dev.marmot.node.upgrade;
 
 import com.google.protobuf.ByteString;
-import dev.marmot.node.replication.order.ChangeSetId;
 import dev.marmot.node.replication.order.ChunkIndex;
 import dev.marmot.node.replication.order.EntryParser;
-import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.proto.v1.Chunk;
 import dev.marmot.proto.v1.OrderItem;
 import dev.marmot.proto.v1.Record;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.LogPosition;
 import dev.marmot.raft.OrderedLogs;
+import dev.marmot.sqlite.ChangeSetId;
 import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.KnownRows;
+import dev.marmot.sqlite.ProtocolRules;
 import dev.marmot.sqlite.ReplicaState;
-import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
+import dev.marmot.sqlite.WriterEntry;
 import dev.marmot.sqlite.codec.ChangeSetCodec;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package dev.marmot.node.upgrade;
 
-import dev.marmot.node.replication.order.ChangeSetId;
+import dev.marmot.sqlite.ChangeSetId;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.upgrade.FormatOneKeys;
 import java.util.List;

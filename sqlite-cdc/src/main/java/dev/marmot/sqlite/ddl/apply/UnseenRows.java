@@ -1,8 +1,8 @@
 package dev.marmot.sqlite.ddl.apply;
 
 import dev.marmot.sqlite.OrderedSchema;
-import dev.marmot.sqlite.ReplicaStore.WriterEntry;
 import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.WriterEntry;
 import dev.marmot.sqlite.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.db.Query;

@@ -1,6 +1,7 @@
 package dev.marmot.sqlite.ddl.apply;
 
-import dev.marmot.sqlite.ApplyTransaction.Held;
+import dev.marmot.node.start.Claim;
+import dev.marmot.sqlite.Held;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.bookkeeping.SchemaRule;

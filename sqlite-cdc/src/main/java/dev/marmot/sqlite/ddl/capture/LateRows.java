@@ -1,9 +1,9 @@
 package dev.marmot.sqlite.ddl.capture;
 
-import dev.marmot.sqlite.ApplyTransaction.Held;
-import dev.marmot.sqlite.ReplicaStore.WriterEntry;
+import dev.marmot.sqlite.Held;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
+import dev.marmot.sqlite.WriterEntry;
 import dev.marmot.sqlite.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.bookkeeping.SchemaRule;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;

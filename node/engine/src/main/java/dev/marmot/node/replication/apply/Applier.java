@@ -1,18 +1,20 @@
 package dev.marmot.node.replication.apply;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
-import dev.marmot.node.replication.apply.StateMachine.Applied;
-import dev.marmot.node.replication.apply.StateMachine.Following;
-import dev.marmot.node.replication.apply.StateMachine.Needs;
-import dev.marmot.node.replication.apply.StateMachine.Step;
-import dev.marmot.node.replication.apply.StateMachine.UnsentCommitsException;
 import dev.marmot.node.replication.order.ChunkIndex;
-import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.raft.OrderedLogs;
 import dev.marmot.sqlite.Migration;
 import dev.marmot.sqlite.OrderedSchema;
+import dev.marmot.sqlite.Plan;
+import dev.marmot.sqlite.ProtocolRules;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.Snapshot;
+import dev.marmot.sqlite.StateMachine;
+import dev.marmot.sqlite.StateMachine.Applied;
+import dev.marmot.sqlite.StateMachine.Following;
+import dev.marmot.sqlite.StateMachine.Needs;
+import dev.marmot.sqlite.StateMachine.Step;
+import dev.marmot.sqlite.StateMachine.UnsentCommitsException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -1,11 +1,13 @@
 package dev.marmot.node.replication.apply;
 
-import dev.marmot.node.replication.apply.Plan.Action;
-import dev.marmot.node.replication.apply.StateMachine.Unwritten;
-import dev.marmot.node.replication.order.ChangeSet;
+import dev.marmot.sqlite.ChangeSet;
 import dev.marmot.sqlite.KeyHashMap;
+import dev.marmot.sqlite.Plan;
+import dev.marmot.sqlite.Plan.Action;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
+import dev.marmot.sqlite.StateMachine;
+import dev.marmot.sqlite.StateMachine.Unwritten;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -1,13 +1,15 @@
 package dev.marmot.node.replication.apply;
 
-import dev.marmot.node.replication.apply.Plan.Action;
 import dev.marmot.node.replication.order.Continuations;
-import dev.marmot.node.replication.order.ProtocolRules;
-import dev.marmot.node.replication.order.ProtocolRules.Rule;
+import dev.marmot.sqlite.Plan;
+import dev.marmot.sqlite.Plan.Action;
+import dev.marmot.sqlite.ProtocolRules;
+import dev.marmot.sqlite.ProtocolRules.Rule;
 import dev.marmot.sqlite.RolledBack;
 import dev.marmot.sqlite.Snapshot;
-import dev.marmot.sqlite.SnapshotTarget;
+import dev.marmot.sqlite.StateMachine;
 import dev.marmot.sqlite.WriterTerm;
+import dev.marmot.sqlite.machine.ReplicaStore;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -185,7 +187,7 @@ public final class Fencing {
    *
    * @param committed newest index of the order log
    */
-  public void waive(SnapshotTarget file, long committed) {
+  public void waive(ReplicaStore file, long committed) {
     if (machine.awaitedSnapshot().isPresent()) {
       throw new IllegalStateException(
           "cannot keep the unsent commits: their rollback has begun, and needs a snapshot; start another node that has a database");

@@ -1,11 +1,12 @@
 package dev.marmot.node.replication.apply;
 
-import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.node.replication.order.ChunkIndex;
-import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.raft.OrderedLogs;
+import dev.marmot.sqlite.ChangeSet;
 import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.KnownRows;
+import dev.marmot.sqlite.Plan;
+import dev.marmot.sqlite.ProtocolRules;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
 import dev.marmot.sqlite.RowImage;

@@ -1,11 +1,13 @@
 package dev.marmot.node.replication.apply;
 
 import dev.marmot.node.replication.order.ChunkIndex;
-import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.proto.v1.Fence;
 import dev.marmot.raft.OrderedLogs;
-import dev.marmot.sqlite.ApplyTarget;
-import dev.marmot.sqlite.FeedStore;
+import dev.marmot.sqlite.Plan;
+import dev.marmot.sqlite.ProtocolRules;
+import dev.marmot.sqlite.apply.ApplyTarget;
+import dev.marmot.sqlite.apply.FeedStore;
+import dev.marmot.sqlite.machine.PlanWriter;
 import java.util.Optional;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;

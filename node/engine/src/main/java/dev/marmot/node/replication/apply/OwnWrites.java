@@ -5,9 +5,8 @@ import dev.marmot.proto.v1.OrderItem;
 import dev.marmot.proto.v1.Record;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.OrderedLogs;
-import dev.marmot.sqlite.Outlook;
-import dev.marmot.sqlite.ReplicaStore;
 import dev.marmot.sqlite.WriteYieldedException;
+import dev.marmot.sqlite.machine.ReplicaStore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
@@ -23,7 +22,6 @@ public final class OwnWrites {
   private final int self;
   private final OrderedLogs logs;
   private final ReplicaStore store;
-  private final Outlook outlook;
   private final Applier applier;
   private final BooleanSupplier requested;
   private boolean running;
@@ -41,7 +39,6 @@ public final class OwnWrites {
     this.self = self;
     this.logs = logs;
     this.store = store;
-    this.outlook = store.outlook();
     this.applier = applier;
     this.requested = requested;
   }
@@ -58,7 +55,7 @@ public final class OwnWrites {
     } finally {
       running = false;
       migrating = false;
-      outlook.endTurn(yielded);
+      store.outlook().endTurn(yielded);
     }
   }
 
@@ -71,9 +68,11 @@ public final class OwnWrites {
   public void reserveKeys(Runnable pause) {
     Runnable writing =
         () -> {
-          long commits = outlook.otherCommits();
+          long commits = store.outlook().otherCommits();
           pause.run();
-          outlook.awaitTurn(false, () -> outlook.otherCommits() != commits || isUrgent());
+          store
+              .outlook()
+              .awaitTurn(false, () -> store.outlook().otherCommits() != commits || isUrgent());
         };
     var unused =
         step(
@@ -95,10 +94,10 @@ public final class OwnWrites {
    */
   public void awaitTurn(Runnable confirm) {
     if (running && !migrating) {
-      outlook.checkBeforeCommit(confirm);
+      store.outlook().checkBeforeCommit(confirm);
     }
     if (running && !isUrgent()) {
-      outlook.awaitTurn(migrating, this::isUrgent);
+      store.outlook().awaitTurn(migrating, this::isUrgent);
     }
   }
 

@@ -1,6 +1,6 @@
 package dev.marmot.node.replication.apply;
 
-import dev.marmot.node.replication.order.ChangeSetId;
+import dev.marmot.sqlite.ChangeSetId;
 
 /**
  * A part of a large transaction cannot be read at the moment, so its transaction is rolled back.

@@ -1,7 +1,7 @@
 package dev.marmot.node.replication.apply;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
-import dev.marmot.sqlite.Outlook.OpenTransactions;
+import dev.marmot.sqlite.OpenTransactions;
 import dev.marmot.sqlite.WriteYieldedException;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;

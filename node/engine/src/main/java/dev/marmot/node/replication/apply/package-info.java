@@ -4,7 +4,7 @@
  *
  * <p>Main types: {@link dev.marmot.node.replication.apply.Applier}, confined to the applier's
  * thread, {@link dev.marmot.node.replication.apply.Planner} and {@link
- * dev.marmot.node.replication.apply.RowRules}.
+ * dev.marmot.sqlite.machine.RowRules}.
  */
 @NullMarked
 package dev.marmot.node.replication.apply;

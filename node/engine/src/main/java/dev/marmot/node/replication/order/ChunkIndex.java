@@ -1,11 +1,13 @@
 package dev.marmot.node.replication.order;
 
 import com.google.protobuf.ByteString;
-import dev.marmot.node.replication.order.ProtocolRules.Rule;
 import dev.marmot.proto.v1.Chunk;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.LogPosition;
 import dev.marmot.raft.OrderedLogs;
+import dev.marmot.sqlite.ChangeSetId;
+import dev.marmot.sqlite.ProtocolRules;
+import dev.marmot.sqlite.ProtocolRules.Rule;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
 import java.util.ArrayList;

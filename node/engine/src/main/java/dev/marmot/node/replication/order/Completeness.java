@@ -6,6 +6,8 @@ import dev.marmot.proto.v1.OrderLogEntry;
 import dev.marmot.proto.v1.Record;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.LogPosition;
+import dev.marmot.sqlite.ChangeSetId;
+import dev.marmot.sqlite.ProtocolRules;
 import dev.marmot.sqlite.ReplicaState;
 import java.util.List;
 import java.util.stream.IntStream;

@@ -5,6 +5,7 @@ import dev.marmot.proto.v1.OrderLogEntry;
 import dev.marmot.proto.v1.Record;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.OrderedLogs;
+import dev.marmot.sqlite.ChangeSetId;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
 import java.util.ArrayDeque;

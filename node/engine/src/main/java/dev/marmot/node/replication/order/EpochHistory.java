@@ -1,5 +1,6 @@
 package dev.marmot.node.replication.order;
 
+import dev.marmot.sqlite.EpochNumber;
 import java.util.List;
 import java.util.stream.Stream;
 

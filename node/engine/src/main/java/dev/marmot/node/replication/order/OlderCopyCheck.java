@@ -2,6 +2,7 @@ package dev.marmot.node.replication.order;
 
 import dev.marmot.proto.v1.OrderItem;
 import dev.marmot.proto.v1.OrderLogEntry;
+import dev.marmot.sqlite.EpochNumber;
 import dev.marmot.sqlite.LogRow;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.ReplicaState.LastApplied;

@@ -1,6 +1,7 @@
 package dev.marmot.node.replication.order;
 
 import dev.marmot.raft.LogId;
+import dev.marmot.sqlite.ChangeSetId;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;

@@ -1,10 +1,13 @@
 package dev.marmot.node.replication.order;
 
-import dev.marmot.node.replication.order.ProtocolRules.Rule;
 import dev.marmot.proto.v1.Epoch;
 import dev.marmot.proto.v1.NewTerm;
 import dev.marmot.proto.v1.OrderItem;
+import dev.marmot.sqlite.ChangeSetId;
+import dev.marmot.sqlite.EpochNumber;
 import dev.marmot.sqlite.LogRow;
+import dev.marmot.sqlite.ProtocolRules;
+import dev.marmot.sqlite.ProtocolRules.Rule;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
 import dev.marmot.sqlite.WriterTerm;

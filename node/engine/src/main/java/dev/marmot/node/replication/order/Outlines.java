@@ -2,6 +2,7 @@ package dev.marmot.node.replication.order;
 
 import dev.marmot.proto.v1.OrderLogEntry;
 import dev.marmot.proto.v1.Record;
+import dev.marmot.sqlite.ChangeSetId;
 import dev.marmot.sqlite.RowImage;
 import java.util.List;
 import java.util.Map;

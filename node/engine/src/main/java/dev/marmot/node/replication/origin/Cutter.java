@@ -2,16 +2,16 @@ package dev.marmot.node.replication.origin;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import dev.marmot.node.replication.order.ChangeSetId;
 import dev.marmot.node.replication.order.Checksum;
 import dev.marmot.node.replication.order.Outlines;
-import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.node.replication.order.ProtocolViolation;
 import dev.marmot.proto.v1.DeferredKeys;
 import dev.marmot.proto.v1.Fence;
 import dev.marmot.proto.v1.Record;
 import dev.marmot.sqlite.CapturedChanges;
+import dev.marmot.sqlite.ChangeSetId;
 import dev.marmot.sqlite.LogRow;
+import dev.marmot.sqlite.ProtocolRules;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.codec.ChangeSetCodec;

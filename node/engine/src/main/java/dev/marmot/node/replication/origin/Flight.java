@@ -1,8 +1,8 @@
 package dev.marmot.node.replication.origin;
 
 import dev.marmot.node.replication.order.Outlines;
-import dev.marmot.node.replication.order.ProtocolRules;
-import dev.marmot.node.replication.order.ProtocolRules.Rule;
+import dev.marmot.sqlite.ProtocolRules;
+import dev.marmot.sqlite.ProtocolRules.Rule;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -1,8 +1,8 @@
 package dev.marmot.node.replication.origin;
 
 import com.google.protobuf.ByteString;
-import dev.marmot.node.replication.order.ChangeSetId;
 import dev.marmot.proto.v1.Record;
+import dev.marmot.sqlite.ChangeSetId;
 import java.util.ArrayList;
 import java.util.List;
 

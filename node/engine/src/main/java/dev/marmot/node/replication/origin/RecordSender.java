@@ -1,10 +1,10 @@
 package dev.marmot.node.replication.origin;
 
 import dev.marmot.node.replication.order.EntryBuilder;
-import dev.marmot.node.replication.order.ProtocolRules;
-import dev.marmot.node.replication.order.ProtocolRules.Rule;
 import dev.marmot.proto.v1.OrderItem;
 import dev.marmot.raft.LogId;
+import dev.marmot.sqlite.ProtocolRules;
+import dev.marmot.sqlite.ProtocolRules.Rule;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.marmot.node.replication.retention;
 
-import dev.marmot.node.replication.order.EpochNumber;
 import dev.marmot.proto.v1.Epoch;
+import dev.marmot.sqlite.EpochNumber;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
 import java.time.Duration;

@@ -2,13 +2,13 @@ package dev.marmot.node.replication.retention;
 
 import dev.marmot.node.replication.order.ChunkIndex;
 import dev.marmot.node.replication.order.EntryBuilder;
-import dev.marmot.node.replication.order.ProtocolRules;
-import dev.marmot.node.replication.order.ProtocolRules.Rule;
 import dev.marmot.proto.v1.Epoch;
 import dev.marmot.proto.v1.OrderItem;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.OrderedLogs;
 import dev.marmot.sqlite.ChangeSource;
+import dev.marmot.sqlite.ProtocolRules;
+import dev.marmot.sqlite.ProtocolRules.Rule;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.BooleanSupplier;

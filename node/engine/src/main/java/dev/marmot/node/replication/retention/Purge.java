@@ -2,12 +2,12 @@ package dev.marmot.node.replication.retention;
 
 import dev.marmot.node.replication.order.ChunkIndex;
 import dev.marmot.node.replication.order.Floors;
-import dev.marmot.node.replication.order.ProtocolRules;
-import dev.marmot.node.replication.order.ProtocolRules.Rule;
 import dev.marmot.raft.Floor;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.OrderedLogs;
 import dev.marmot.sqlite.ChangeSource;
+import dev.marmot.sqlite.ProtocolRules;
+import dev.marmot.sqlite.ProtocolRules.Rule;
 import dev.marmot.sqlite.ReplicaState;
 import java.util.HashMap;
 import java.util.Map;

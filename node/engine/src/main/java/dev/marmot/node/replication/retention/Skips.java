@@ -1,11 +1,11 @@
 package dev.marmot.node.replication.retention;
 
-import dev.marmot.node.replication.order.ProtocolRules;
-import dev.marmot.node.replication.order.ProtocolRules.Rule;
 import dev.marmot.raft.Floor;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.OrderedLogs;
 import dev.marmot.sqlite.ChangeSource;
+import dev.marmot.sqlite.ProtocolRules;
+import dev.marmot.sqlite.ProtocolRules.Rule;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;

@@ -3,9 +3,9 @@ package dev.marmot.node.replication.apply;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.marmot.node.replication.Side;
-import dev.marmot.node.replication.apply.HeldRetry.Retried;
 import dev.marmot.sqlite.CapturedChanges;
 import dev.marmot.sqlite.Conflict;
+import dev.marmot.sqlite.machine.HeldRetry.Retried;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.ArrayList;

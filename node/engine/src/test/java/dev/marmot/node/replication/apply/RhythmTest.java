@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import dev.marmot.sqlite.Outlook.OpenTransactions;
+import dev.marmot.sqlite.OpenTransactions;
 import dev.marmot.sqlite.WriteYieldedException;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;

@@ -1,12 +1,13 @@
 package dev.marmot.node.replication.apply;
 
-import dev.marmot.node.replication.order.ProtocolRules;
-import dev.marmot.sqlite.ReplicaStore.WriterEntry;
+import dev.marmot.sqlite.ProtocolRules;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.TableShape;
+import dev.marmot.sqlite.WriterEntry;
 import dev.marmot.sqlite.codec.ChangeSetCodec;
 import dev.marmot.sqlite.codec.Slicer;
+import dev.marmot.sqlite.mirror.WriterWindow;
 import dev.marmot.sqlite.schema.CanonicalKey;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;

@@ -14,6 +14,7 @@ import dev.marmot.raft.LogId;
 import dev.marmot.raft.LogPosition;
 import dev.marmot.raft.OrderedLogs;
 import dev.marmot.sqlite.OrderedSchema;
+import dev.marmot.sqlite.ProtocolRules;
 import dev.marmot.sqlite.ReplicaState;
 import java.util.List;
 import java.util.Map;

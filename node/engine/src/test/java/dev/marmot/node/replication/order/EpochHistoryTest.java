@@ -2,6 +2,7 @@ package dev.marmot.node.replication.order;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.marmot.sqlite.EpochNumber;
 import org.junit.jupiter.api.Test;
 
 class EpochHistoryTest {

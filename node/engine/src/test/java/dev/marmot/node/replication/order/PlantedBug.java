@@ -1,6 +1,7 @@
 package dev.marmot.node.replication.order;
 
-import dev.marmot.node.replication.order.ProtocolRules.Rule;
+import dev.marmot.sqlite.ProtocolRules;
+import dev.marmot.sqlite.ProtocolRules.Rule;
 import java.util.Set;
 import org.slf4j.LoggerFactory;
 

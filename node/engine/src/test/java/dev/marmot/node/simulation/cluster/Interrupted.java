@@ -1,11 +1,10 @@
 package dev.marmot.node.simulation.cluster;
 
-import dev.marmot.sqlite.ApplyTransaction;
 import dev.marmot.sqlite.CapturedChanges;
-import dev.marmot.sqlite.InstallTransaction;
-import dev.marmot.sqlite.PreparedMigration;
-import dev.marmot.sqlite.ReplicaStore;
+import dev.marmot.sqlite.apply.PreparedMigration;
+import dev.marmot.sqlite.machine.ReplicaStore;
 import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.Optional;
 import java.util.Set;
@@ -16,7 +15,7 @@ import java.util.Set;
  */
 public final class Interrupted {
   private static final Set<String> WRITING =
-      Set.of("prepare", "begin", "commit", "capture", "sync", "discardUnsent");
+      Set.of("prepare", "begin", "capture", "sync", "discardUnsent");
   private static final Set<String> BEGINNING =
       Set.of("prepare", "begin", "beginEchoes", "capture", "install");
 
@@ -50,6 +49,7 @@ public final class Interrupted {
   private boolean fails;
   private boolean failsCommit;
   private boolean strikesInstalls;
+  private boolean committed;
   private Runnable beforeInstall = () -> {};
 
   public Interrupted(Listener listener) {
@@ -78,7 +78,11 @@ public final class Interrupted {
   }
 
   public ReplicaStore around(ReplicaStore store) {
-    return around(ReplicaStore.class, store);
+    return (ReplicaStore)
+        Proxy.newProxyInstance(
+            ReplicaStore.class.getClassLoader(),
+            new Class<?>[] {ReplicaStore.class},
+            (self, method, arguments) -> call(store, method, arguments));
   }
 
   /** The commit of a snapshot's installation can be struck, too. */
@@ -91,46 +95,64 @@ public final class Interrupted {
     beforeInstall = task;
   }
 
-  private <T> T around(Class<T> type, T target) {
-    Object proxy =
-        Proxy.newProxyInstance(
-            type.getClassLoader(),
-            new Class<?>[] {type},
-            (self, method, arguments) -> {
-              if (failsCommit && method.getName().equals("commit")) {
-                failsCommit = false;
-                throw new Failed();
-              }
-              boolean writes = WRITING.contains(method.getName());
-              pass(writes);
-              if (target instanceof ReplicaStore && BEGINNING.contains(method.getName())) {
-                listener.beforeTransaction();
-              }
-              if (method.getName().equals("install")) {
-                beforeInstall.run();
-              }
-              try {
-                Object result = method.invoke(target, arguments);
-                if (method.getName().equals("sync")) {
-                  listener.synced();
-                } else if (result instanceof Optional<?> some
-                    && some.orElse(null) instanceof CapturedChanges changes) {
-                  listener.captured(changes);
-                } else if (result instanceof InstallTransaction tx && strikesInstalls) {
-                  return around(InstallTransaction.class, tx);
-                }
-                pass(writes && !fails && !method.getName().equals("begin"));
-                if (result instanceof PreparedMigration migration) {
-                  return around(PreparedMigration.class, migration);
-                }
-                return result instanceof ApplyTransaction tx
-                    ? around(ApplyTransaction.class, tx)
-                    : result;
-              } catch (InvocationTargetException e) {
-                throw e.getCause();
-              }
-            });
-    return type.cast(proxy);
+  private Object call(ReplicaStore store, Method method, Object[] arguments) throws Throwable {
+    passCommit();
+    String name = method.getName();
+    pass(WRITING.contains(name));
+    if (BEGINNING.contains(name)) {
+      listener.beforeTransaction();
+    }
+    if (name.equals("install")) {
+      beforeInstall.run();
+    }
+    Object result;
+    try {
+      result = method.invoke(store, arguments);
+    } catch (InvocationTargetException e) {
+      throw e.getCause();
+    }
+    if (name.equals("sync")) {
+      listener.synced();
+    } else if (result instanceof Optional<?> some
+        && some.orElse(null) instanceof CapturedChanges changes) {
+      listener.captured(changes);
+    }
+    pass(WRITING.contains(name) && !fails && !name.equals("begin"));
+    if (result instanceof PreparedMigration migration) {
+      passBegin(migration);
+    }
+    if (BEGINNING.contains(name) && !name.equals("capture")) {
+      boolean strikes = strikesInstalls || !name.equals("install");
+      store.outlook().checkBeforeCommit(strikes ? () -> beforeCommit(store) : () -> {});
+    }
+    return result;
+  }
+
+  /** The applier would close it. */
+  private void passBegin(PreparedMigration migration) {
+    try {
+      pass(true);
+    } catch (Killed | Failed e) {
+      migration.close();
+      throw e;
+    }
+  }
+
+  private void beforeCommit(ReplicaStore store) {
+    store.outlook().checkBeforeCommit(() -> {});
+    if (failsCommit) {
+      failsCommit = false;
+      throw new Failed();
+    }
+    pass(true);
+    committed = true;
+  }
+
+  /** The passage after a commit. The next call of the store takes it, if no one else has. */
+  void passCommit() {
+    boolean due = committed;
+    committed = false;
+    pass(due && !fails);
   }
 
   private void pass(boolean counts) {

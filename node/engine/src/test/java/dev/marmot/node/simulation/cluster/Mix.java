@@ -1,9 +1,9 @@
 package dev.marmot.node.simulation.cluster;
 
 import dev.marmot.node.replication.lease.LeaseRule;
-import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.node.simulation.oracle.Workload;
 import dev.marmot.sqlite.MergeRule;
+import dev.marmot.sqlite.ProtocolRules;
 import dev.marmot.sqlite.bookkeeping.SchemaRule;
 import java.util.EnumSet;
 import java.util.Set;

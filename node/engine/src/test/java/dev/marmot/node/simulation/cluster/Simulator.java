@@ -2,7 +2,6 @@ package dev.marmot.node.simulation.cluster;
 
 import dev.marmot.node.replication.lease.LeaseRule;
 import dev.marmot.node.replication.order.EntryBuilder;
-import dev.marmot.node.replication.order.EpochNumber;
 import dev.marmot.node.simulation.SimulatedRaft;
 import dev.marmot.node.simulation.oracle.Applications;
 import dev.marmot.node.simulation.oracle.Finding;
@@ -10,6 +9,7 @@ import dev.marmot.node.simulation.oracle.RunLog;
 import dev.marmot.node.simulation.oracle.Workload;
 import dev.marmot.proto.v1.Epoch;
 import dev.marmot.proto.v1.OrderItem;
+import dev.marmot.sqlite.EpochNumber;
 import dev.marmot.sqlite.Snapshot;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.nio.file.Path;

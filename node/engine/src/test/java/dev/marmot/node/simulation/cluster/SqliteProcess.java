@@ -11,12 +11,10 @@ import dev.marmot.node.replication.WatchedLogs;
 import dev.marmot.node.replication.apply.Applier;
 import dev.marmot.node.replication.apply.ApplierOptions;
 import dev.marmot.node.replication.apply.MirrorGate.Lack;
-import dev.marmot.node.replication.apply.SqliteStateMachine;
 import dev.marmot.node.replication.order.ChunkIndex;
 import dev.marmot.node.replication.order.EpochCounter;
 import dev.marmot.node.replication.order.Floors;
 import dev.marmot.node.replication.order.OlderCopyCheck;
-import dev.marmot.node.replication.order.ProtocolRules;
 import dev.marmot.node.replication.origin.Origin;
 import dev.marmot.node.replication.origin.OriginOptions;
 import dev.marmot.node.replication.retention.LogMaintenance;
@@ -24,7 +22,7 @@ import dev.marmot.node.replication.retention.Skips;
 import dev.marmot.raft.OrderedLogs;
 import dev.marmot.sqlite.ConflictHead;
 import dev.marmot.sqlite.MergeRule;
-import dev.marmot.sqlite.ReplicaStore;
+import dev.marmot.sqlite.ProtocolRules;
 import dev.marmot.sqlite.Snapshot;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.bookkeeping.SchemaRule;
@@ -32,6 +30,8 @@ import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.content.Reading;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.keys.KeyOwner;
+import dev.marmot.sqlite.machine.ReplicaStore;
+import dev.marmot.sqlite.machine.SqliteStateMachine;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -207,6 +207,7 @@ final class SqliteProcess implements AutoCloseable {
             .flatMap(it -> other.store.kept().conflict(it.id(), false).stream())
             .toList(),
         new Applier.Observer() {});
+    interrupted.passCommit();
     lacking.forEach(head -> learned.put(other, head.id()));
   }
 

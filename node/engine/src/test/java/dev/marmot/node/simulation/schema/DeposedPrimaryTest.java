@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.marmot.node.replication.apply.Fencing;
 import dev.marmot.node.replication.order.EntryBuilder;
-import dev.marmot.node.replication.order.ProtocolRules.Rule;
 import dev.marmot.sqlite.Conflict;
-import dev.marmot.sqlite.StagedReplica;
+import dev.marmot.sqlite.ProtocolRules.Rule;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
+import dev.marmot.sqlite.snapshot.StagedReplica;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;

@@ -3,8 +3,8 @@ package dev.marmot.node.simulation.schema;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.marmot.node.replication.order.ProtocolRules.Rule;
 import dev.marmot.sqlite.Conflict;
+import dev.marmot.sqlite.ProtocolRules.Rule;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.hooks.Cleanup;
 import dev.marmot.sqlite.keys.KeyLayout;

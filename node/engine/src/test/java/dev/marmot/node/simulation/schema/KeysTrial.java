@@ -2,8 +2,8 @@ package dev.marmot.node.simulation.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.marmot.node.replication.order.ProtocolRules;
-import dev.marmot.node.replication.order.ProtocolRules.Rule;
+import dev.marmot.sqlite.ProtocolRules;
+import dev.marmot.sqlite.ProtocolRules.Rule;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.schema.TablePatterns;
 import java.nio.file.Path;

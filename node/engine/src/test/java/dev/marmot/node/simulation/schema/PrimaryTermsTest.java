@@ -3,7 +3,7 @@ package dev.marmot.node.simulation.schema;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import dev.marmot.node.replication.order.ProtocolRules.Rule;
+import dev.marmot.sqlite.ProtocolRules.Rule;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;

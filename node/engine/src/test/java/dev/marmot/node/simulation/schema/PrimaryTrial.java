@@ -3,11 +3,11 @@ package dev.marmot.node.simulation.schema;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.marmot.node.replication.apply.Applier;
-import dev.marmot.node.replication.order.ChangeSetId;
 import dev.marmot.node.replication.order.EntryBuilder;
-import dev.marmot.node.replication.order.ProtocolRules.Rule;
+import dev.marmot.sqlite.ChangeSetId;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.LoggedConflict;
+import dev.marmot.sqlite.ProtocolRules.Rule;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.WriterTerm;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;

@@ -3,12 +3,12 @@ package dev.marmot.node.simulation.schema;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.marmot.node.replication.ChunkListener;
-import dev.marmot.node.replication.apply.Plan;
 import dev.marmot.node.replication.apply.Planner;
-import dev.marmot.node.replication.order.ChangeSet;
 import dev.marmot.node.replication.order.ChunkIndex;
-import dev.marmot.node.replication.order.ProtocolRules;
+import dev.marmot.sqlite.ChangeSet;
 import dev.marmot.sqlite.Edit;
+import dev.marmot.sqlite.Plan;
+import dev.marmot.sqlite.ProtocolRules;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
 import java.util.ArrayDeque;

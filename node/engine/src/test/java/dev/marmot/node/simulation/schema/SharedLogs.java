@@ -3,7 +3,6 @@ package dev.marmot.node.simulation.schema;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import dev.marmot.node.replication.order.ChangeSetId;
 import dev.marmot.node.replication.order.EntryParser;
 import dev.marmot.proto.v1.OrderItem;
 import dev.marmot.raft.Floor;
@@ -11,6 +10,7 @@ import dev.marmot.raft.LogId;
 import dev.marmot.raft.LogPosition;
 import dev.marmot.raft.OrderedLogs;
 import dev.marmot.raft.OrderedLogs.Listener;
+import dev.marmot.sqlite.ChangeSetId;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

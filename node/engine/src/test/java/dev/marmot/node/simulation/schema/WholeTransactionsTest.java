@@ -3,7 +3,7 @@ package dev.marmot.node.simulation.schema;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import dev.marmot.node.replication.order.ProtocolRules.Rule;
+import dev.marmot.sqlite.ProtocolRules.Rule;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.schema.TablePatterns;
 import java.nio.file.Files;
@@ -144,7 +144,7 @@ final class WholeTransactionsTest {
   }
 
   @ParameterizedTest
-  @MethodSource("dev.marmot.node.replication.order.ProtocolRules$Rule#ofLargeTransactions")
+  @MethodSource("dev.marmot.sqlite.ProtocolRules$Rule#ofLargeTransactions")
   void rule_leftOut_isFound(Rule rule) {
     Throwable thrown =
         catchThrowable(

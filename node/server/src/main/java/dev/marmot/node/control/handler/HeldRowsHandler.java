@@ -10,7 +10,7 @@ import dev.marmot.proto.v1.HeldRequest;
 import dev.marmot.proto.v1.NotSentRow;
 import dev.marmot.proto.v1.RetryReply;
 import dev.marmot.proto.v1.RetryRequest;
-import dev.marmot.sqlite.ApplyTransaction.Held;
+import dev.marmot.sqlite.Held;
 import dev.marmot.sqlite.HeldBackRow;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.nio.charset.Charset;

@@ -2,7 +2,6 @@ package dev.marmot.node.control.handler;
 
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.replication.Replicator;
-import dev.marmot.node.replication.order.EpochNumber;
 import dev.marmot.node.replication.origin.Origin.Progress;
 import dev.marmot.node.start.Version;
 import dev.marmot.proto.v1.ConfigReply;
@@ -14,6 +13,7 @@ import dev.marmot.proto.v1.TableStatus;
 import dev.marmot.raft.LogStatus;
 import dev.marmot.raft.PeerIdentity;
 import dev.marmot.raft.RaftNode;
+import dev.marmot.sqlite.EpochNumber;
 import dev.marmot.sqlite.FileInDoubtException;
 import dev.marmot.sqlite.KeptCounts;
 import dev.marmot.sqlite.ReplicaState;

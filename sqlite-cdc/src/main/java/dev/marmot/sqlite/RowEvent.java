@@ -1,0 +1,30 @@
+package dev.marmot.sqlite;
+
+/**
+ * A row has changed its key, a reference or a referenced value. Its images have only the columns
+ * that constraints tie together. Immutable.
+ *
+ * @param id larger for later ones; ignored by {@link #add}
+ * @param file of the origin; 0 if a constraint has changed the row
+ */
+public record RowEvent(
+    long id, long position, long file, Kind kind, RowImage before, RowImage after) {
+  /** The names are stored. */
+  public enum Kind {
+    /** The ordered row has changed. */
+    CHANGED,
+    /** Another insert has taken the key of a new row, and with it the children. */
+    REPLACED,
+    /** The origin's file has the row as it is before, but the mirror as it is afterwards. */
+    CORRECTED,
+    /** The origin's file has a new row, for which another one stands in the mirror. */
+    JOINED,
+    /** The same, but the other row is a different one, which gets only the children. */
+    FOLLOWED;
+
+    /** Whether it concerns only the origin's file. */
+    public boolean isOfOrigin() {
+      return this == CORRECTED || this == JOINED || this == FOLLOWED;
+    }
+  }
+}

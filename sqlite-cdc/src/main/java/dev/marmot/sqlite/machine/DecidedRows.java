@@ -1,0 +1,223 @@
+package dev.marmot.sqlite.machine;
+
+import dev.marmot.sqlite.ChangeSet;
+import dev.marmot.sqlite.Conflict;
+import dev.marmot.sqlite.Conflict.Reason;
+import dev.marmot.sqlite.Decision;
+import dev.marmot.sqlite.Edit;
+import dev.marmot.sqlite.ProtocolRules;
+import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.RowPatches;
+import dev.marmot.sqlite.WriterEntry;
+import dev.marmot.sqlite.apply.ApplyTransaction;
+import dev.marmot.sqlite.apply.DecisionLog;
+import dev.marmot.sqlite.apply.MergeTarget;
+import dev.marmot.sqlite.apply.ReplicaRow;
+import dev.marmot.sqlite.mirror.Applying;
+import dev.marmot.sqlite.mirror.Corrections;
+import dev.marmot.sqlite.mirror.Decider;
+import dev.marmot.sqlite.mirror.EarlierValues;
+import dev.marmot.sqlite.mirror.Resolver;
+import dev.marmot.sqlite.mirror.RowState;
+import dev.marmot.sqlite.mirror.RowStates;
+import dev.marmot.sqlite.mirror.WriterWindow;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The rows of one change set where several nodes write: a mirror decides about them, and the
+ * application's file follows (docs/internals/merging.md). Confined to that change set.
+ */
+final class DecidedRows {
+  private final ApplyTransaction tx;
+  private final WriterWindow window;
+  private final Applying applying;
+  private final boolean mirrored;
+  private final List<RowImage> rows = new ArrayList<>();
+  private final Map<String, Boolean> tables = new HashMap<>();
+  private Decision decision = Decision.NONE;
+
+  /** By key hash, what the file gets under a key that was pending only for a resend. */
+  private final Map<Long, RowImage> overridden = new HashMap<>();
+
+  DecidedRows(ApplyTransaction tx, WriterWindow window, Applying applying) {
+    this.tx = tx;
+    this.window = window;
+    this.applying = applying;
+    this.mirrored = tx.merging().usesMirror();
+  }
+
+  private MergeTarget target() {
+    return tx.merging();
+  }
+
+  /** False if it needs no decision. A primary resends rows for their rowids. */
+  boolean add(RowImage row) {
+    if (!mirrored || (row.edit().kind() == Edit.Kind.NONE && row.resent() && tx.hasOneWriter())) {
+      return false;
+    }
+    Boolean known = tables.get(row.table());
+    if (known == null) {
+      known = target().groups(tx.row(row)).isPresent();
+      tables.put(row.table(), known);
+    }
+    return known && rows.add(row);
+  }
+
+  /**
+   * Call before the change set enters the writer window.
+   *
+   * @param slot its place in its entry, which can hold the change sets of several nodes
+   */
+  void decide(ProtocolRules rules, Resends resends, int slot) {
+    ChangeSet changes = applying.changes();
+    if (!mirrored || changes.rows().isEmpty()) {
+      return;
+    }
+
+    boolean contended = window.isContended(changes);
+    if (contended || target().isCopy()) {
+      take(slot, () -> decide(rules, contended));
+    }
+    if (!target().isCopy() && !applying.own()) {
+      meetUnseenWrites(new RowStates(tx, window, rules, applying), resends);
+    }
+  }
+
+  /** The local row under a key may hold a write that no trigger has seen. */
+  private void meetUnseenWrites(RowStates states, Resends resends) {
+    Set<Long> ineffective = keys(decision.kept());
+    for (RowImage image : rows) {
+      ReplicaRow row = tx.row(image);
+      if (ineffective.contains(image.keyHash())) {
+        continue;
+      }
+      if (row.pending().isEmpty()) {
+        resends.noteUnseenDelete(row, applying);
+      } else {
+        RowState.Race race = states.race(image, row);
+        RowImage winner = resends.override(row, race, applying).image();
+        if (row.pending().isEmpty()) {
+          overridden.put(image.keyHash(), Resolver.isMerged(winner, race) ? merged(row) : winner);
+        }
+      }
+    }
+  }
+
+  /** A concurrent patch is applied to the local row, which is then resent. */
+  private static RowImage merged(ReplicaRow row) {
+    return RowPatches.apply(row.stored().orElse(row.image().keyOnly()), row.image());
+  }
+
+  private Decision decide(ProtocolRules rules, boolean contended) {
+    new EarlierValues(tx).keep(applying, rows);
+    List<RowImage> left = contended ? rows : new PlainWrites(tx).inMirror(rows, applying);
+    return left.isEmpty()
+        ? Decision.NONE
+        : new Decider(tx, window, rules, applying, contended).decide(left);
+  }
+
+  /** In place of rows, takes the decision about those that a schema change refuses. */
+  void correct() {
+    if (mirrored) {
+      take(-1, () -> new Corrections(tx, window, applying).ofSchemaChange());
+    }
+  }
+
+  private void take(long number, Supplier<Decision> decider) {
+    DecisionLog log = target().decisions();
+    if (target().isCopy()) {
+      decision = decider.get();
+      log.keep(applying.position(), number, decision);
+    } else {
+      decision = log.find(applying.position(), number);
+    }
+    decision.conflicts().forEach(this::log);
+    decision.notUndone().forEach(target()::notUndone);
+  }
+
+  /** Call after that, so that the window names the writers that a local row loses to. */
+  void follow(int self) {
+    if (mirrored && !target().isCopy() && (!rows.isEmpty() || decision.changesRows())) {
+      new Follower(tx, window, self).follow(applying, rows, decision, overridden);
+    }
+  }
+
+  /** The change sets at one position share an entry for each row and reason. */
+  private void log(Conflict entry) {
+    boolean mayBeForgotten = entry.losingOrigin() == 0 && entry.reason() != Reason.ORPHANED;
+    if (mayBeForgotten && entry.lostColumns().isEmpty()) {
+      tx.conflict(entry.onlyIfWrittenIn(window.forgotten(applying.changes(), entry.losing())));
+    } else if (entry.reason() == Reason.OVERWRITTEN || entry.reason() == Reason.EQUAL) {
+      tx.conflict(entry);
+    } else {
+      target().replaceConflict(entry);
+    }
+  }
+
+  /**
+   * These and its own rows as they were sent, without those that have had no effect. The others
+   * count too, since the file may lack a table that the mirror has.
+   */
+  List<RowImage> effective(List<RowImage> others) {
+    List<RowImage> all = joined(others, rows);
+    if (!decision.changesRows()) {
+      return all;
+    }
+    Set<Long> without = keys(joined(decision.kept(), decision.derived()));
+    Map<Long, RowImage> merged = Follower.byKey(decision.merged());
+    return all.stream()
+        .filter(it -> !without.contains(it.keyHash()))
+        .flatMap(
+            sent -> {
+              RowImage now = merged.getOrDefault(sent.keyHash(), sent);
+              return joins(sent, now)
+                  ? Stream.of(now, WriterWindow.joined(now, applying.changes()))
+                  : Stream.of(sent);
+            })
+        .toList();
+  }
+
+  /** Whether an insert has become an update of the row that had its key. */
+  static boolean joins(RowImage sent, RowImage ordered) {
+    return sent.edit().kind() == Edit.Kind.INSERT && ordered.edit().kind() == Edit.Kind.WHOLE;
+  }
+
+  /** These, the ordered rows under its own keys, and those that a constraint has changed. */
+  List<RowImage> ordered(List<RowImage> others) {
+    if (!decision.changesRows()) {
+      return joined(others, rows);
+    }
+    List<RowImage> decided = joined(joined(decision.merged(), decision.kept()), decision.derived());
+    Set<Long> without = keys(decided);
+    return joined(
+        joined(others, decided),
+        rows.stream().filter(it -> !without.contains(it.keyHash())).toList());
+  }
+
+  private static List<RowImage> joined(List<RowImage> first, List<RowImage> second) {
+    return first.isEmpty() ? second : Stream.concat(first.stream(), second.stream()).toList();
+  }
+
+  private static Set<Long> keys(List<RowImage> images) {
+    return images.stream().map(RowImage::keyHash).collect(Collectors.toSet());
+  }
+
+  /**
+   * The mirror's own writes, which no origin has seen before it has applied them. There is an entry
+   * for each correction, so that the origin's next change sets count as contended.
+   */
+  List<WriterEntry> writers(int slot) {
+    long position = applying.position();
+    return decision.changesRows()
+        ? WriterWindow.entries(
+            Applying.ofMirror(-1, position).changes(), decision.derived(), position, slot)
+        : List.of();
+  }
+}

@@ -1,0 +1,246 @@
+package dev.marmot.sqlite.mirror;
+
+import dev.marmot.sqlite.ChangeSet;
+import dev.marmot.sqlite.Conflict.Reason;
+import dev.marmot.sqlite.Decision;
+import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.RowPatches;
+import dev.marmot.sqlite.RowRefusedException;
+import dev.marmot.sqlite.WriterEntry;
+import dev.marmot.sqlite.apply.ApplyTransaction;
+import dev.marmot.sqlite.apply.Constraints;
+import dev.marmot.sqlite.apply.MergeTarget;
+import dev.marmot.sqlite.apply.ReplicaRow;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * Makes the mirror valid where ordered rows violate a constraint that a schema change brings
+ * (docs/internals/merging.md#new-constraints). Confined to one decision.
+ *
+ * <p>A row returns to an earlier version, and is removed only if it is new. One without a usable
+ * version stays as it is, rejected or in its table, and the status warns of it.
+ */
+public final class Corrections {
+  private final ApplyTransaction tx;
+  private final MergeTarget target;
+  private final WriterWindow window;
+  private final ChangeSet changes;
+  private final Draft draft;
+  private final RowHistory history;
+  private final FirstClaims claims;
+  private final OrphanRules orphans;
+  private final Deque<Change> waiting = new ArrayDeque<>();
+  private final Set<Change> written = new LinkedHashSet<>();
+
+  /** Those that another row has pushed out, and those that none may push out any more. */
+  private final Set<Change> pushed = new HashSet<>();
+
+  private final Set<Change> fixed = new HashSet<>();
+
+  /** The earlier versions of a row, the newest first; a tombstone if it is new. */
+  private interface Versions {
+    List<RowImage> before(RowImage row);
+  }
+
+  public Corrections(ApplyTransaction tx, WriterWindow window, Applying applying) {
+    this.tx = tx;
+    this.target = tx.merging();
+    this.window = window;
+    this.changes = applying.changes();
+    this.draft = new Draft(tx, window, applying);
+    this.history = new RowHistory(tx, window, applying);
+    this.claims = new FirstClaims(tx, window, changes, draft, history, true);
+    this.orphans = new OrphanRules(tx, window, changes.origin(), draft, history);
+  }
+
+  /** For the rows that the present transaction's schema change refuses. */
+  public Decision ofSchemaChange() {
+    if (!window.isContended(changes)) {
+      return Decision.NONE;
+    }
+    List<RowImage> refused =
+        target.refusedBySchema(changes.origin(), this::isUnseen).stream()
+            .filter(row -> !changes.unfinished() || isUnseen(row.keyHash()))
+            .toList();
+    if (refused.isEmpty()) {
+      return Decision.NONE;
+    }
+    long start = Math.max(window.start(), target.phase().decidedSince());
+    Map<Long, List<RowImage>> inverses = new EarlierValues(tx).unseenBy(changes, start);
+    return ofRows(
+        refused,
+        row -> {
+          List<RowImage> versions = new ArrayList<>();
+          RowImage version = row;
+          for (RowImage inverse : inverses.getOrDefault(row.keyHash(), List.of())) {
+            version = RowPatches.apply(version, tx.row(inverse).image());
+            versions.add(version);
+          }
+          if (history.isNew(row)) {
+            versions.add(row.keyOnly());
+          }
+          return versions;
+        });
+  }
+
+  private boolean isUnseen(long keyHash) {
+    WriterEntry writer = window.lastWriter(keyHash, changes.origin(), changes.file());
+    return writer != null
+        && writer.file() != changes.file()
+        && writer.position() > changes.shownOrOthers(keyHash);
+  }
+
+  /** For ordered rows that are rejected, or violate a CHECK. */
+  private Decision ofRows(List<RowImage> invalid, Versions versions) {
+    invalid.stream()
+        .sorted(Comparator.comparingLong(window::positionOf).thenComparingLong(RowImage::keyHash))
+        .forEach(row -> waiting.add(takeOut(row)));
+    while (!waiting.isEmpty()) {
+      place(waiting.remove(), versions);
+    }
+    return finish();
+  }
+
+  private Change takeOut(RowImage image) {
+    ReplicaRow row = tx.row(image);
+    Change change =
+        draft
+            .fit()
+            .formerly(image)
+            .orElseGet(
+                () ->
+                    draft
+                        .fit()
+                        .add(
+                            new Change(image, image, Change.Source.CONSTRAINT),
+                            row.stored().orElse(image.keyOnly())));
+    row.unhold();
+    write(change, image.keyOnly());
+    return change;
+  }
+
+  private void write(Change change, RowImage row) {
+    draft.set(change, row);
+    written.addAll(draft.fit().write(claims));
+  }
+
+  private void place(Change change, Versions versions) {
+    RowImage row = change.former();
+    if (!pushed.contains(change)
+        && push(row, versions, it -> window.positionOf(it) > window.positionOf(row))) {
+      write(change, row);
+      return;
+    }
+    List<RowImage> earlier = versions.before(row);
+    if (earlier.stream().anyMatch(RowImage::tombstone) && isRefused(row)) {
+      removeNew(change);
+      return;
+    }
+    List<RowImage> parts =
+        earlier.stream()
+            .filter(it -> !it.tombstone())
+            .map(it -> draft.groups(row).validPart(row, it, this::isRefused))
+            .toList();
+    Optional<RowImage> part = parts.stream().filter(it -> !isRefused(it)).findFirst();
+    if (part.isEmpty() && !parts.isEmpty()) {
+      fixed.add(change);
+      part =
+          Optional.of(parts.get(parts.size() - 1))
+              .filter(it -> push(it, versions, other -> true))
+              .map(it -> draft.groups(row).validPart(row, it, this::isRefused));
+    }
+    RowImage next = part.orElse(row);
+    if (!next.sameContent(row)) {
+      draft.log(change, RowPatches.losing(row, next), Reason.UNDONE, winner(row), Optional.empty());
+    } else if (isRefused(row)) {
+      fixed.add(change);
+      draft.warn(change, Reason.UNDONE);
+    }
+    write(change, next);
+  }
+
+  /** Takes out the rows that are in a row's way, if they all have somewhere to return to. */
+  private boolean push(RowImage row, Versions versions, Predicate<RowImage> yields) {
+    Optional<List<RowImage>> others = colliders(row);
+    boolean possible =
+        others.isPresent()
+            && others.get().stream()
+                .allMatch(
+                    it ->
+                        yields.test(it)
+                            && draft.fit().under(it).filter(fixed::contains).isEmpty()
+                            && !versions.before(it).isEmpty());
+    if (possible) {
+      for (RowImage other : others.get()) {
+        Change change = takeOut(other);
+        pushed.add(change);
+        waiting.add(change);
+      }
+    }
+    return possible;
+  }
+
+  private void removeNew(Change change) {
+    RowImage row = change.former();
+    Optional<RowImage> first = firstCollider(row);
+    if (first.isPresent()) {
+      draft.set(change, row);
+      draft.displace(change, winner(row), claims.survivor(row, first.get()));
+    } else {
+      draft.log(change, row, Reason.DROPPED, changes.origin(), Optional.empty());
+    }
+    written.addAll(draft.fit().write(claims));
+  }
+
+  private int winner(RowImage row) {
+    return firstCollider(row).map(window::originOf).orElse(changes.origin());
+  }
+
+  private boolean isRefused(RowImage row) {
+    return colliders(row).map(it -> !it.isEmpty()).orElse(true);
+  }
+
+  /**
+   * Empty if no other row is to blame: it violates a CHECK, or an index's expression fails for it.
+   */
+  private Optional<List<RowImage>> colliders(RowImage row) {
+    try {
+      return target.violatesCheck(tx.row(row))
+          ? Optional.empty()
+          : Optional.of(
+              target.constraints().collisions(row).stream()
+                  .map(Constraints.Collision::other)
+                  .filter(other -> other.keyHash() != row.keyHash())
+                  .distinct()
+                  .toList());
+    } catch (RowRefusedException e) {
+      return Optional.empty();
+    }
+  }
+
+  private Optional<RowImage> firstCollider(RowImage row) {
+    return colliders(row).stream().flatMap(List::stream).findFirst();
+  }
+
+  private Decision finish() {
+    written.addAll(draft.fit().write(claims));
+    for (List<Change> next = List.copyOf(written);
+        !next.isEmpty();
+        next = draft.fit().write(claims)) {
+      orphans.check(next);
+    }
+    history.add(draft, Stream.empty());
+    return new Outcomes(draft).decision();
+  }
+}

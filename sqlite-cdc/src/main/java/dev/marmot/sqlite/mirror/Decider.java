@@ -1,0 +1,498 @@
+package dev.marmot.sqlite.mirror;
+
+import dev.marmot.sqlite.Conflict;
+import dev.marmot.sqlite.Conflict.Reason;
+import dev.marmot.sqlite.Decision;
+import dev.marmot.sqlite.Edit;
+import dev.marmot.sqlite.ProtocolRules;
+import dev.marmot.sqlite.ProtocolRules.Rule;
+import dev.marmot.sqlite.RowEvent;
+import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.RowPatches;
+import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.WriterEntry;
+import dev.marmot.sqlite.apply.ApplyTransaction;
+import dev.marmot.sqlite.apply.MergeTarget;
+import dev.marmot.sqlite.apply.ReplicaRow;
+import dev.marmot.sqlite.mirror.Resolver.Effect;
+import dev.marmot.sqlite.mirror.Resolver.Resolution;
+import dev.marmot.sqlite.mirror.RowState.Race;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies the rows of one change set to the mirror, so that all constraints hold afterwards
+ * (docs/internals/merging.md). The result is a function of the order log. Confined to that change
+ * set.
+ */
+public final class Decider {
+  /**
+   * The feed has its events in this order, so a consumer frees a UNIQUE value before it is taken.
+   */
+  private static final Comparator<RowImage> DELETES_FIRST =
+      Comparator.comparing(row -> !row.tombstone());
+
+  private final ApplyTransaction tx;
+  private final MergeTarget target;
+  private final WriterWindow window;
+  private final ProtocolRules rules;
+  private final Applying applying;
+  private final boolean contended;
+  private final RowStates states;
+  private final Resolver resolver;
+  private final Draft draft;
+  private final RowHistory history;
+  private final Outcomes outcomes;
+  private final UpdatedRows updatedRows;
+  private final Map<Long, RowImage> sent = new LinkedHashMap<>();
+
+  /** By the hash of the key that its row has got, the tombstone of each changed key. */
+  private final Map<Long, RowImage> formerKeys = new HashMap<>();
+
+  /**
+   * @param contended false if the origin had seen all ordered rows, so that nothing can lose
+   */
+  public Decider(
+      ApplyTransaction tx,
+      WriterWindow window,
+      ProtocolRules rules,
+      Applying applying,
+      boolean contended) {
+    this.tx = tx;
+    this.target = tx.merging();
+    this.window = window;
+    this.rules = rules;
+    this.applying = applying;
+    this.contended = contended;
+    this.states = new RowStates(tx, window, rules, applying);
+    this.resolver = new Resolver(origin(), applying.position(), target::keeps);
+    this.draft = new Draft(tx, window, applying);
+    this.history = new RowHistory(tx, window, applying);
+    this.outcomes = new Outcomes(draft);
+    this.updatedRows = new UpdatedRows(target, draft, history, applying);
+  }
+
+  private int origin() {
+    return applying.changes().origin();
+  }
+
+  public Decision decide(List<RowImage> rows) {
+    rows.forEach(row -> sent.put(row.keyHash(), row));
+    rows.forEach(this::pair);
+    Set<RowImage> paired = new HashSet<>(formerKeys.values());
+    // An insert has to know whether the row under its key is leaving.
+    for (RowImage row : rows.stream().sorted(DELETES_FIRST).toList()) {
+      if (!isInsert(row) && !(row.tombstone() && paired.contains(row))) {
+        update(row);
+      } else if (row.reusesKey() && next(row) == null && correction(row).isPresent()) {
+        update(delete(row)); // the row that it replaces is not under that key
+      }
+    }
+    Map<Change, RowImage> inserts = new LinkedHashMap<>();
+    rows.stream()
+        .filter(this::isInsert)
+        .sorted(Comparator.comparing(it -> !formerKeys.containsKey(it.keyHash())))
+        .forEach(row -> insert(row).ifPresent(it -> inserts.put(it, row)));
+    inserts.forEach(this::replaceOccupant);
+
+    FirstClaims unique = new FirstClaims(tx, window, applying.changes(), draft, history, contended);
+    OrphanRules orphans = new OrphanRules(tx, window, origin(), draft, history);
+    List<Change> written = draft.fit().write(unique);
+    while (contended && !written.isEmpty()) {
+      orphans.check(written);
+      written = draft.fit().write(unique);
+    }
+    history.add(draft, contended ? replacedKeys() : Stream.empty());
+    rows.stream()
+        .map(tx::row)
+        .filter(
+            it ->
+                draft.fit().formerly(it.image()).isEmpty()
+                    && draft.fit().under(it.image()).isEmpty())
+        .filter(it -> it.stored().isEmpty())
+        .forEach(ReplicaRow::delete); // the feed learns that the key was used
+    return contended ? outcomes.decision() : Decision.NONE;
+  }
+
+  private boolean isInsert(RowImage row) {
+    return !row.tombstone()
+        && (row.edit().kind() == Edit.Kind.INSERT || formerKeys.containsKey(row.keyHash()));
+  }
+
+  /** The keys of inserts and deletes, and of the patches that bring a removed row back. */
+  private Stream<RowImage> replacedKeys() {
+    return Stream.concat(
+            sent.values().stream().filter(it -> it.edit().replaces() || isInsert(it)),
+            draft.fit().changes().stream().filter(Change::isNew).map(Change::wanted))
+        .map(RowImage::keyOnly)
+        .distinct();
+  }
+
+  /** A row can have changed its key several times, and another row can have got its former key. */
+  private void pair(RowImage first) {
+    RowImage last = first.edit().replaces() ? next(first) : null;
+    for (int steps = sent.size(); last != null && last.tombstone() && steps > 0; steps--) {
+      last = last.edit().replaces() ? null : next(last);
+    }
+    if (last != null && !last.tombstone()) {
+      formerKeys.putIfAbsent(last.keyHash(), delete(first));
+    }
+  }
+
+  /** The mirror's row or tombstone under a key. A rejected row counts. */
+  static RowImage ordered(ApplyTransaction tx, ReplicaRow row) {
+    return row.held()
+        .map(it -> tx.row(it.image()).image().content())
+        .or(row::stored)
+        .orElse(row.image().keyOnly());
+  }
+
+  /** The part of an image by which the former row leaves its key. */
+  private static RowImage delete(RowImage row) {
+    return row.tombstone() ? row : row.keyOnly().edited(Edit.DELETE, row.over());
+  }
+
+  private @Nullable RowImage next(RowImage row) {
+    return row.edit().newKey().isEmpty()
+        ? null
+        : sent.get(tx.under(row, row.edit().newKey()).keyHash());
+  }
+
+  private Resolution resolve(RowImage image) {
+    ReplicaRow row = tx.row(image);
+    RowImage written = row.image();
+    RowImage ordered = ordered(tx, row);
+    Race race = contended ? states.race(image, row) : Race.NONE;
+    WriterEntry replacer = race.replacer();
+    if (replacer != null && updatedRows.outlasts(written, ordered, replacer)) {
+      boolean overwrites = race.overwrites() && (!written.tombstone() || isUpdatedByOther(written));
+      race = new Race(true, overwrites, race.writer(), null);
+      written = ordered.tombstone() ? written.edited(Edit.WHOLE, false) : written;
+    }
+    // Also where no other node has written it: the mirror may have undone the origin's last write.
+    if (contended
+        && written.edit().isPatch()
+        && ordered.values().size() == (ordered.tombstone() ? 0 : ordered.shape().columns().size())
+        && (written.tombstone() || !isBasedOn(written, ordered))) {
+      race = new Race(true, race.overwrites(), race.writer(), race.replacer());
+    }
+    RowState key = new RowState(race, ordered);
+    return resolver.resolve(written, key, states.checks(row, key));
+  }
+
+  /** False if only the origin's own updates have followed a delete of the row. */
+  private boolean isUpdatedByOther(RowImage key) {
+    WriterEntry last = window.lastWriter(key.keyHash(), origin(), applying.changes().file());
+    return last != null && last.sort() != WriterEntry.Sort.DELETED && last.origin() != origin();
+  }
+
+  /** Without a before-image, only the former values of the counters are known. */
+  private static boolean isBasedOn(RowImage patch, RowImage ordered) {
+    if (patch.edit().hasBeforeImage() || ordered.tombstone()) {
+      return RowPatches.before(patch).sameContent(ordered);
+    }
+    List<SqliteValue> values = RowPatches.valuesFor(ordered, patch);
+    return patch.edit().former().stream()
+        .allMatch(it -> !it.counter() || it.value().equals(values.get(it.column())));
+  }
+
+  /** The same for an update or delete, whose row the mirror may have put under another key. */
+  private Resolution locate(RowImage image) {
+    Resolution one = resolve(image);
+    RowEvent gone = correction(one.sent()).orElse(null);
+    if (gone == null) {
+      return one;
+    }
+    boolean moves = gone.kind() == RowEvent.Kind.CORRECTED && !gone.after().tombstone();
+    Optional<RowImage> there =
+        history
+            .successor(gone)
+            .filter(it -> moves && !isWritten(it))
+            .flatMap(it -> tx.row(it).stored());
+    if (there.isEmpty()) {
+      // Only a removed new row can come back, and only under a free key.
+      boolean free = !moves && Outcomes.ordered(one).tombstone();
+      return free || one.effect() == Effect.DROPPED ? one : dropped(one);
+    }
+    outcomes.ignored(one);
+    return merge(tx.under(one.sent(), there.get().key()), there.get());
+  }
+
+  /** Present if the mirror has not left the origin's row under that key. */
+  private Optional<RowEvent> correction(RowImage key) {
+    return contended
+        ? history.departure(key).filter(it -> it.kind().isOfOrigin())
+        : Optional.empty();
+  }
+
+  /** Whether the change set also writes the ordered row under its present key. */
+  private boolean isWritten(RowImage key) {
+    RowImage image = sent.get(key.keyHash());
+    return image != null
+        && (image.tombstone() ? image.edit().replaces() : !isInsert(image) || next(image) != null)
+        && correction(key).isEmpty();
+  }
+
+  private Resolution dropped(Resolution one) {
+    WriterEntry mirror =
+        new WriterEntry(applying.position(), WriterEntry.Sort.DELETED.in(0), 0, 0, new long[0]);
+    Race race = new Race(true, false, 0, mirror);
+    return resolver.resolve(one.sent(), new RowState(race, Outcomes.ordered(one)), null);
+  }
+
+  /** How the row that an update or delete means has left its key; empty if it has not. */
+  private Optional<RowEvent> departure(Resolution one) {
+    return contended && (Outcomes.ordered(one).tombstone() || one.effect() == Effect.DROPPED)
+        ? history.departure(one.sent())
+        : Optional.empty();
+  }
+
+  private void update(RowImage image) {
+    Resolution one = locate(image);
+    RowImage written = one.sent();
+    Optional<RowEvent> gone = departure(one);
+    Optional<RowImage> survivor =
+        gone.filter(
+                it ->
+                    it.kind() == RowEvent.Kind.JOINED
+                        && written.edit().isPatch()
+                        && !written.tombstone())
+            .flatMap(history::successor);
+    if (survivor.isPresent() && target.upserts(written.table())) {
+      if (draft.absorb(written, survivor.get())) {
+        outcomes.ignored(one);
+        return;
+      }
+    } else if (survivor.isPresent() && absorbsIncrements(written, survivor.get())) {
+      one = locate(Duplicates.withoutIncrements(image));
+    }
+    if (written.edit().kind() == Edit.Kind.DELETE
+        && gone.filter(it -> it.kind() == RowEvent.Kind.CHANGED && !it.after().tombstone())
+            .isPresent()) {
+      lostDelete(written, origin(), window.originOf(written));
+    }
+    if (one.effect() == Effect.DROPPED && !written.tombstone()) {
+      draft.dropped(written);
+    }
+    RowImage result = one.result().content();
+    boolean changes = one.effect() != Effect.DROPPED && !Change.same(result, Outcomes.ordered(one));
+    Optional<Change> change = changes ? Optional.of(add(one, result)) : Optional.empty();
+    if (changes) {
+      updatedRows.decide(one, change.get(), gone);
+    }
+    outcomes.add(one, change, written.keyHash() == image.keyHash());
+  }
+
+  /** A patch that changes a UNIQUE value brings its own row back instead. */
+  private boolean absorbsIncrements(RowImage patch, RowImage survivor) {
+    RowImage increments = Duplicates.increments(patch);
+    return !patch.edit().claims()
+        && !increments.edit().former().isEmpty()
+        && draft.absorb(increments, survivor);
+  }
+
+  private void lostDelete(RowImage key, int loser, int winner) {
+    outcomes.log(new Conflict(key.keyOnly(), loser, winner, applying.position(), Reason.DELETED));
+  }
+
+  /**
+   * Makes a change of the ordered row. A rejected one may have left an older version in its table.
+   */
+  private Change add(Resolution of, RowImage wanted) {
+    RowImage ordered = Outcomes.ordered(of);
+    ReplicaRow row = tx.row(ordered);
+    Optional<Change> absorbing = draft.fit().formerly(ordered);
+    if (absorbing.isPresent()) { // it has got the increments of a removed row
+      draft.set(absorbing.get(), RowPatches.apply(absorbing.get().row(), of.sent()));
+      return absorbing.get();
+    }
+    Optional<RowImage> stored = row.stored();
+    row.unhold();
+    return checked(
+        draft
+            .fit()
+            .add(
+                new Change(stored.orElse(ordered), wanted, Change.Source.WRITE),
+                stored.orElse(ordered.keyOnly())));
+  }
+
+  /** Undoes what violates a CHECK that the origin did not know. */
+  private Change checked(Change change) {
+    RowImage wanted = change.wanted();
+    ReplicaRow row = tx.row(wanted);
+    if (contended
+        && !change.row().tombstone()
+        && target.isAlteredAfter(row, origin(), applying.changes().base())
+        && target.violatesCheck(row)) {
+      if (change.isNew()) {
+        draft.log(change, wanted, Reason.DROPPED, 0, Optional.empty());
+        draft.set(change, wanted.keyOnly());
+      } else {
+        draft.undo(change, draft.without(change, List.of(), false), 0);
+      }
+    }
+    return change;
+  }
+
+  /** Empty if it only writes the ordered row again. */
+  private Optional<Change> insert(RowImage image) {
+    Resolution one = resolve(image);
+    RowImage row = one.sent().content();
+    RowImage ordered = Outcomes.ordered(one);
+    RowImage formerKey = formerKeys.get(image.keyHash());
+    if (formerKey != null) {
+      return Optional.of(changeKey(formerKey, one));
+    }
+    if (isDuplicate(one)) {
+      join(one);
+      return Optional.empty();
+    }
+    boolean another =
+        !ordered.tombstone()
+            && !ordered.sameContent(row)
+            && (image.reusesKey()
+                || (contended && (history.isInserted(row) || history.isMisplaced(row))));
+    if (ordered.tombstone() || another || draft.fit().formerly(ordered).isPresent()) {
+      Change change = checked(draft.fit().add(new Change(row.keyOnly(), row, Change.Source.WRITE)));
+      draft.inserted(change, one.sent());
+      outcomes.add(one, Optional.of(change), true);
+      return Optional.of(change);
+    }
+    outcomes.add(one, Optional.of(add(one, row)), true); // REPLACE is an update
+    return Optional.empty();
+  }
+
+  /** Whether another node has just inserted the same row, apart from times and counts. */
+  private boolean isDuplicate(Resolution one) {
+    RowImage insert = one.sent();
+    RowImage ordered = Outcomes.ordered(one);
+    return contended
+        && !ordered.tombstone()
+        && !insert.reusesKey()
+        && !(ordered.sameContent(insert) && draft.groups(insert).counters().isEmpty())
+        && draft.fit().formerly(ordered).isEmpty()
+        && history.isNew(ordered)
+        && new Duplicates(tx, applying.changes()).losesNothing(insert, ordered);
+  }
+
+  private void join(Resolution insert) {
+    RowImage sent = insert.sent();
+    Resolution one =
+        merge(
+            sent.edited(draft.groups(sent).upsert(sent.values()), false), Outcomes.ordered(insert));
+    outcomes.joins(sent);
+    outcomes.add(one, Optional.of(add(one, one.result().content())), true);
+  }
+
+  /** Resolves a write as concurrent with a stored row under its key. */
+  private Resolution merge(RowImage write, RowImage stored) {
+    RowState key = new RowState(new Race(true, false, window.originOf(write), null), stored);
+    return resolver.resolve(write, key, states.checks(tx.row(write), key));
+  }
+
+  /** The first change of a key wins over a later one, and any change of it over a delete. */
+  private Change changeKey(RowImage formerKey, Resolution arrived) {
+    Resolution left = locate(formerKey);
+    boolean vacated =
+        Objects.requireNonNull(sent.get(formerKey.keyHash())).tombstone()
+            && left.sent().keyHash() == formerKey.keyHash();
+    Change change;
+    if (left.effect() != Effect.DROPPED && !Outcomes.ordered(left).tombstone()) {
+      change = add(left, arrived.sent().content());
+      outcomes.add(left, Optional.of(change), vacated);
+    } else {
+      outcomes.ignored(left);
+      change = changeKeyLate(left, arrived);
+      if (vacated && Outcomes.ordered(left).tombstone()) {
+        outcomes.returned(left, change);
+      }
+    }
+    outcomes.add(arrived, Optional.of(change), true);
+    return change;
+  }
+
+  /**
+   * The row had left its former key already. If an application has deleted it, it comes back as a
+   * new row.
+   */
+  private Change changeKeyLate(Resolution left, Resolution arrived) {
+    RowImage row = arrived.sent().content();
+    Optional<RowEvent> gone = departure(left);
+    Optional<RowImage> first =
+        gone.flatMap(history::successor).filter(it -> tx.row(it).stored().isPresent());
+    if (first.filter(it -> it.keyHash() == row.keyHash()).isPresent()) {
+      outcomes.joins(row);
+      return add(arrived, row);
+    }
+    Change change = draft.fit().add(new Change(row.keyOnly(), row, Change.Source.WRITE));
+    gone.ifPresent(it -> draft.departed(change, it));
+    if (first.isPresent()) {
+      draft.displace(change, window.originOf(first.get()), first.map(Conflict::absorbing));
+    } else if (gone.filter(history::isRemoved).isPresent()) {
+      draft.displace(change, 0, Optional.empty());
+    } else if (left.effect() == Effect.DROPPED) {
+      lostDelete(left.sent(), window.originOf(left.sent()), origin());
+    }
+    return checked(change);
+  }
+
+  /**
+   * The later write keeps a key. A row that loses one which it was given returns to its former one.
+   * If it cannot, it stays, and the insert yields to it.
+   */
+  private void replaceOccupant(Change insert, RowImage image) {
+    RowImage row = insert.wanted();
+    Optional<RowImage> stored = tx.row(row).stored();
+    tx.row(row).unhold();
+    if (stored.isEmpty() || draft.fit().under(row).isPresent()) {
+      return;
+    }
+    RowImage occupant = stored.get();
+    if (contended && history.isMisplaced(occupant)) {
+      return;
+    }
+    if (!contended || !history.isInserted(row)) {
+      draft.fit().add(new Change(occupant, occupant.keyOnly(), Change.Source.WRITE));
+      return;
+    }
+    Optional<RowImage> back =
+        history.steps(occupant).stream()
+            .filter(it -> Change.moves(it.before(), it.after()))
+            .findFirst()
+            .map(it -> tx.under(occupant, it.before().key()));
+    if (insert.row().tombstone()
+        || Change.moves(row, insert.row())
+        || back.filter(it -> losesParent(occupant, it)).isPresent()) {
+      return;
+    }
+    Change earlier = draft.of(occupant);
+    if (back.isEmpty()) {
+      draft.replaced(earlier, !(keepsSuppliedKey(image) && rules.keep(Rule.ORPHANS_LEAVE)));
+    }
+    draft.setFor(
+        insert,
+        it -> it.tombstone() || it.keyHash() != row.keyHash(),
+        earlier,
+        back.orElse(occupant.keyOnly()));
+  }
+
+  /** Whether the image is of a row that was certainly new, and keeps its key. */
+  private static boolean keepsSuppliedKey(RowImage image) {
+    return image.ownership() != RowImage.KeyOwnership.NONE && !image.movable();
+  }
+
+  private boolean losesParent(RowImage row, RowImage moved) {
+    return target.constraints().from(row.table()).stream()
+        .filter(it -> !it.of(row).equals(it.of(moved)))
+        .anyMatch(it -> it.of(moved).filter(values -> it.parent(values).isEmpty()).isPresent());
+  }
+}

@@ -1,0 +1,99 @@
+package dev.marmot.sqlite.mirror;
+
+import dev.marmot.sqlite.ChangeSet;
+import dev.marmot.sqlite.Conflict;
+import dev.marmot.sqlite.Held;
+import dev.marmot.sqlite.MergeRule;
+import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.WriterEntry;
+import dev.marmot.sqlite.apply.ApplyTransaction;
+import dev.marmot.sqlite.apply.Constraints.Collision;
+import dev.marmot.sqlite.apply.MergeTarget;
+import dev.marmot.sqlite.apply.ReplicaRow;
+import java.util.Collections;
+import java.util.Optional;
+
+/**
+ * In the mirror, the row that had a key or a UNIQUE value first keeps it
+ * (docs/internals/merging.md#unique-values). Confined to one change set.
+ *
+ * @param contended false if its origin had seen all ordered rows
+ */
+record FirstClaims(
+    ApplyTransaction tx,
+    WriterWindow window,
+    ChangeSet changes,
+    Draft draft,
+    RowHistory history,
+    boolean contended)
+    implements Fit.Rules {
+  @Override
+  public void collides(Change change, Collision collision) {
+    RowImage other = collision.other();
+    if (draft.fit().under(other).isEmpty() && isAboutToChange(other)) {
+      ReplicaRow waiting = tx.row(other);
+      waiting.delete();
+      waiting.hold(changes.origin(), Held.WAITING);
+      draft.fit().enqueue(change);
+    } else if (!contended || !change.claims(collision)) {
+      draft.fit().hold(change, Held.CONTESTED);
+    } else if (overwrites(change, other)) {
+      draft.displace(draft.of(other), changes.origin(), Optional.empty());
+      draft.fit().enqueue(change);
+    } else if (change.isNew() || !tx.merging().keeps(MergeRule.FIRST_CLAIM_WINS)) {
+      draft.displace(
+          change,
+          window.originOf(other),
+          absorbing(change, other).or(() -> survivor(change.row(), other)));
+    } else {
+      boolean key = Collections.disjoint(collision.columns(), change.columns());
+      draft.undo(change, draft.without(change, collision.columns(), key), window.originOf(other));
+    }
+  }
+
+  /** Under the rule {@code overwrite}, the later of two different new rows keeps the value. */
+  private boolean overwrites(Change change, RowImage other) {
+    MergeTarget target = tx.merging();
+    return target.overwrites(other.table())
+        && draft.asInsert(change).isPresent()
+        && draft.fit().under(other).isEmpty()
+        && history.isNew(other)
+        && !target.areDuplicates(change.row(), other);
+  }
+
+  /** The origin's file cannot hold both rows, so if it had seen this one, it has yet to send it. */
+  private boolean isAboutToChange(RowImage other) {
+    WriterEntry writer = window.lastWriter(other.keyHash());
+    return !contended
+        || (changes.unfinished()
+            && (writer == null
+                || writer.position() <= changes.base()
+                || writer.file() == changes.file()));
+  }
+
+  /** The key of the row that has got the increments of a duplicate, which then loses nothing. */
+  private Optional<RowImage> absorbing(Change change, RowImage winner) {
+    return draft
+        .asInsert(change)
+        .filter(it -> !tx.merging().upserts(it.table()))
+        .filter(it -> new Duplicates(tx, changes).losesNothing(it, winner))
+        .map(Duplicates::increments)
+        .filter(it -> it.edit().former().isEmpty() || draft.absorb(it, winner))
+        .map(it -> Conflict.absorbing(winner));
+  }
+
+  /** The key of the row that gets the children, and perhaps the counters, of a removed one. */
+  Optional<RowImage> survivor(RowImage lost, RowImage winner) {
+    MergeTarget target = tx.merging();
+    if (target.upserts(lost.table())
+        && draft.absorb(lost.edited(draft.groups(lost).upsert(lost.values()), false), winner)) {
+      return Optional.of(Conflict.absorbing(winner));
+    }
+    return Optional.of(winner.keyOnly()).filter(key -> target.areDuplicates(lost, winner));
+  }
+
+  @Override
+  public void refused(Change change, String reason) {
+    draft.fit().hold(change, reason);
+  }
+}

@@ -1,0 +1,210 @@
+package dev.marmot.sqlite.mirror;
+
+import dev.marmot.sqlite.Conflict;
+import dev.marmot.sqlite.Conflict.Reason;
+import dev.marmot.sqlite.Decision;
+import dev.marmot.sqlite.Edit;
+import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.RowPatches;
+import dev.marmot.sqlite.mirror.Resolver.Effect;
+import dev.marmot.sqlite.mirror.Resolver.Resolution;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Puts a finished {@link Draft} in terms of keys and conflict entries. Confined to one change set.
+ */
+final class Outcomes {
+  private final Draft draft;
+  private final Map<Long, Sent> sent = new LinkedHashMap<>();
+  private final List<Sent> redirected = new ArrayList<>();
+  private final List<Conflict> conflicts = new ArrayList<>();
+
+  /** The key hashes of the inserts that mean the ordered row. */
+  private final Set<Long> joining = new HashSet<>();
+
+  /**
+   * @param effective false if the mirror has not used it under its key
+   */
+  private record Sent(Resolution resolved, Optional<Change> change, boolean effective) {}
+
+  Outcomes(Draft draft) {
+    this.draft = draft;
+  }
+
+  /** What was under its key before the change set. */
+  static RowImage ordered(Resolution one) {
+    return Objects.requireNonNull(one.key().ordered());
+  }
+
+  /** A row of the change set has no effect under its key, and loses nothing there. */
+  void ignored(Resolution one) {
+    Resolution silent =
+        new Resolution(Effect.DROPPED, one.sent(), one.key(), ordered(one), List.of());
+    sent.putIfAbsent(one.sent().keyHash(), new Sent(silent, Optional.empty(), false));
+  }
+
+  /** Call after {@link #ignored}: the row that had left this key is back by that change. */
+  void returned(Resolution left, Change change) {
+    sent.computeIfPresent(
+        left.sent().keyHash(), (key, it) -> new Sent(it.resolved(), Optional.of(change), false));
+  }
+
+  /** A row of the change set, or one that was redirected to another key after {@link #ignored}. */
+  void add(Resolution one, Optional<Change> change, boolean underItsKey) {
+    Sent row = new Sent(one, change, one.effect() != Effect.DROPPED);
+    if (underItsKey) {
+      sent.put(one.sent().keyHash(), row);
+    } else {
+      redirected.add(row);
+    }
+  }
+
+  void log(Conflict entry) {
+    conflicts.add(entry);
+  }
+
+  /** An insert is an update of the row that has its key, so concurrent updates of that stay. */
+  void joins(RowImage insert) {
+    joining.add(insert.keyHash());
+  }
+
+  Decision decision() {
+    Fit fit = draft.fit();
+    List<RowImage> merged = new ArrayList<>();
+    List<RowImage> kept = new ArrayList<>();
+    Map<Long, RowImage> derived = new LinkedHashMap<>();
+    for (Change change : fit.changes()) {
+      Stream.of(change.former(), change.row())
+          .filter(it -> !it.tombstone())
+          .forEach(key -> netChange(key).ifPresent(it -> derived.put(key.keyHash(), it)));
+    }
+    for (Sent row : sent.values()) {
+      RowImage image = row.resolved().sent();
+      RowImage now = now(image, ordered(row.resolved()));
+      boolean changed = derived.containsKey(image.keyHash());
+      if (changed && !isOwnWork(row, now)) {
+        row.change()
+            .ifPresent(
+                it -> derived.computeIfPresent(image.keyHash(), (key, net) -> forOrigin(net, it)));
+        continue;
+      }
+      RowImage net = derived.remove(image.keyHash());
+      if (joining.contains(image.keyHash()) && !now.tombstone() && isOwnWork(row, now)) {
+        merged.add(now.content().edited(Edit.WHOLE, false));
+      } else if (!changed && !(row.effective() && isAsResolved(row, now))) {
+        kept.add(row.change().map(it -> linked(now, it)).orElse(now));
+      } else if (net != null && !net.edit().newKey().equals(image.edit().newKey())) {
+        merged.add(net);
+      } else if (!Change.same(now, image)) {
+        merged.add(now);
+      }
+    }
+    Stream.concat(sent.values().stream(), redirected.stream()).forEach(this::logLosses);
+    conflicts.addAll(draft.entries());
+    return new Decision(merged, kept, List.copyOf(derived.values()), conflicts, draft.notUndone());
+  }
+
+  private static boolean isAsResolved(Sent row, RowImage now) {
+    return row.resolved().sent().tombstone() == now.tombstone()
+        && Change.same(now, Objects.requireNonNull(row.resolved().result()));
+  }
+
+  /** Whether the key has what the row's own change has made of it. */
+  private boolean isOwnWork(Sent row, RowImage now) {
+    RowImage image = row.resolved().sent();
+    return row.change().isPresent()
+        && (image.tombstone() ? now.tombstone() : draft.fit().under(image).equals(row.change()));
+  }
+
+  private RowImage now(RowImage key, RowImage before) {
+    Fit fit = draft.fit();
+    return fit.under(key)
+        .map(Change::row)
+        .orElse(fit.formerly(key).isPresent() ? key.keyOnly() : before);
+  }
+
+  /** The row under a key, with an edit that says how it differs from the former one. */
+  private Optional<RowImage> netChange(RowImage key) {
+    Optional<Change> before = draft.fit().formerly(key);
+    Optional<Change> now = draft.fit().under(key);
+    if (now.isEmpty()) {
+      return before.map(it -> linked(key.keyOnly().edited(Edit.DELETE, false), it));
+    }
+    RowImage row = now.get().row().content();
+    return now.equals(before)
+        ? Optional.of(row.edited(Edit.WHOLE, false))
+            .filter(it -> !it.sameContent(now.get().former()))
+        : Optional.of(row.edited(Edit.INSERT, false))
+            .map(image -> before.map(it -> linked(image, it)).orElse(image));
+  }
+
+  /** Names the key that the change's row has instead, so that a file changes both together. */
+  private RowImage linked(RowImage image, Change change) {
+    RowImage row =
+        draft
+            .departure(change)
+            .flatMap(it -> draft.survivor(change))
+            .flatMap(draft::present)
+            .orElse(change.row());
+    Edit.Kind kind = image.tombstone() ? Edit.Kind.DELETE : Edit.Kind.INSERT;
+    return row.tombstone() || row.keyHash() == image.keyHash()
+        ? image
+        : image.edited(new Edit(kind, List.of(), row.key()), false);
+  }
+
+  /** The row that keeps a key was updated, too. The origin must learn where its own row is. */
+  private RowImage forOrigin(RowImage net, Change lost) {
+    return net.edit().replaces()
+        ? net
+        : net.edited(
+            new Edit(net.edit().kind(), List.of(), linked(net, lost).edit().newKey()), false);
+  }
+
+  /** The {@link Resolver}'s entries, less those of values that are back since. */
+  private void logLosses(Sent row) {
+    for (Conflict entry : row.resolved().losses()) {
+      Change change = row.change().orElse(null);
+      if (change == null) {
+        conflicts.add(entry);
+      } else if (entry.reason() == Reason.UNDONE) {
+        draft.entries(change).merge(Reason.UNDONE, entry, Draft::united);
+      } else if (row.resolved().effect() == Effect.MERGED) {
+        overwritten(entry, change).ifPresent(conflicts::add);
+      } else {
+        replaced(entry, row.resolved().sent()).ifPresent(conflicts::add);
+      }
+    }
+  }
+
+  private static Optional<Conflict> overwritten(Conflict entry, Change change) {
+    if (Change.same(change.row(), change.wanted())) {
+      return Optional.of(entry);
+    }
+    List<Integer> changed = change.row().tombstone() ? List.of() : change.columns();
+    RowImage lost = RowPatches.part(entry.losing(), changed::contains);
+    return Optional.of(entry.with(lost, entry.reason()))
+        .filter(it -> !lost.edit().former().isEmpty());
+  }
+
+  private Optional<Conflict> replaced(Conflict entry, RowImage key) {
+    Change earlier = draft.fit().formerly(key).orElse(null);
+    if (earlier == null || entry.reason() == Reason.EQUAL) {
+      return Optional.of(entry);
+    }
+    if (Change.same(earlier.row(), earlier.former())) {
+      // A whole row can equal the ordered one by chance, although each has its own increments.
+      return Optional.of(entry.with(entry.losing(), Reason.EQUAL))
+          .filter(it -> !earlier.isDerived() && !earlier.wanted().tombstone());
+    }
+    boolean returned = earlier.isDerived() && Change.moves(earlier.former(), earlier.row());
+    return Optional.of(returned ? entry.with(entry.losing(), Reason.UNDONE) : entry);
+  }
+}

@@ -1,0 +1,352 @@
+package dev.marmot.sqlite.mirror;
+
+import dev.marmot.sqlite.ChangeSet;
+import dev.marmot.sqlite.ColumnGroups;
+import dev.marmot.sqlite.RowEvent;
+import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.WriterEntry;
+import dev.marmot.sqlite.apply.ApplyTransaction;
+import dev.marmot.sqlite.apply.Constraints;
+import dev.marmot.sqlite.apply.DecisionLog;
+import dev.marmot.sqlite.apply.MergeTarget;
+import dev.marmot.sqlite.apply.Reference;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.LongFunction;
+import java.util.stream.Stream;
+
+/**
+ * What has happened to keys and references that the origin of a change set had not seen
+ * (docs/internals/merging.md#the-history). Confined to that change set.
+ */
+public final class RowHistory {
+  private final ApplyTransaction tx;
+  private final DecisionLog log;
+  private final Constraints constraints;
+  private final WriterWindow window;
+  private final ChangeSet changes;
+  private final long position;
+
+  /** All mirrors have the same events from this position on. */
+  private final long start;
+
+  /** The origin had seen all events up to this position. */
+  private final long seen;
+
+  private final Map<String, List<RowEvent>> byTable = new HashMap<>();
+
+  RowHistory(ApplyTransaction tx, WriterWindow window, Applying applying) {
+    this.tx = tx;
+    this.log = tx.merging().decisions();
+    this.constraints = tx.merging().constraints();
+    this.window = window;
+    this.changes = applying.changes();
+    this.position = applying.position();
+    this.start = Math.max(window.start(), tx.merging().phase().decidedSince());
+    this.seen = changes.shownOfAll();
+  }
+
+  private long shown(RowImage row) {
+    return changes.shownOrOthers(row.keyHash());
+  }
+
+  private boolean isUnseen(RowEvent event) {
+    return event.position() >= start
+        && event.position() > Math.min(shown(event.before()), shown(event.after()))
+        && event.kind().isOfOrigin() == (event.file() == changes.file());
+  }
+
+  private Stream<RowEvent> unseen(RowImage key) {
+    return log.ofKey(key.keyHash(), seen).stream().filter(this::isUnseen).map(this::fitted);
+  }
+
+  private Stream<RowEvent> unseen(String table) {
+    return byTable
+        .computeIfAbsent(
+            table,
+            it ->
+                log.ofTable(table, seen).stream().filter(this::isUnseen).map(this::fitted).toList())
+        .stream();
+  }
+
+  private RowEvent fitted(RowEvent event) {
+    return new RowEvent(
+        event.id(),
+        event.position(),
+        event.file(),
+        event.kind(),
+        tx.row(event.before()).image(),
+        tx.row(event.after()).image());
+  }
+
+  /** Whether the origin's file had not taken all writes of a key that the history has forgotten. */
+  boolean isIncomplete(RowImage row) {
+    return shown(row) + 1 < start;
+  }
+
+  /** How the row that the origin has under a key has left it. */
+  Optional<RowEvent> departure(RowImage key) {
+    RowEvent found = null;
+    for (RowEvent event : log.ofKey(key.keyHash(), seen)) {
+      if (event.before().keyHash() != key.keyHash()) {
+        continue;
+      }
+      if (isMark(event)) {
+        found = event.file() == changes.file() ? null : found;
+      } else if (leaves(event)
+          && isUnseen(event)
+          && (event.kind().isOfOrigin() ? event.position() > shown(key) : found == null)) {
+        found = event;
+      }
+    }
+    return Optional.ofNullable(found).map(this::fitted);
+  }
+
+  /** It says that its origin no longer has the row under the key that earlier events mean. */
+  private static boolean isMark(RowEvent event) {
+    return event.before().tombstone() && event.after().tombstone();
+  }
+
+  private static boolean leaves(RowEvent event) {
+    return !event.before().tombstone()
+        && (event.after().tombstone() || Change.moves(event.before(), event.after()));
+  }
+
+  /** How the row that the origin means by a reference has given up those values. */
+  Optional<RowEvent> departure(Reference reference, List<SqliteValue> values) {
+    Optional<RowImage> key = reference.parentKey(values);
+    return key.isPresent()
+        ? departure(key.get())
+        : unseen(reference.parentTable())
+            .filter(
+                it -> reference.names(values, it.before()) && !reference.names(values, it.after()))
+            .filter(it -> reference.parent(values).filter(row -> isGivenSince(row, it)).isEmpty())
+            .findFirst();
+  }
+
+  private boolean isGivenSince(RowImage parent, RowEvent event) {
+    WriterEntry writer = window.lastWriter(parent.keyHash());
+    return writer != null
+        && writer.file() == changes.file()
+        && writer.position() > event.position();
+  }
+
+  /** Whether a parent that is missing may have been there for the origin. */
+  boolean mayHaveHad(Reference reference, List<SqliteValue> values) {
+    return reference
+        .parentKey(values)
+        .map(this::isIncomplete)
+        .orElseGet(() -> seen + 1 < start || unseen(reference.parentTable()).findAny().isPresent());
+  }
+
+  /** The key that the row of an event has now; empty if it is gone. */
+  Optional<RowImage> successor(RowEvent event) {
+    return Optional.of(last(event).after())
+        .filter(it -> !it.tombstone())
+        .map(it -> tx.row(it.keyOnly()).image());
+  }
+
+  /** Whether a constraint has removed the row of an event, and no application. */
+  boolean isRemoved(RowEvent event) {
+    RowEvent last = last(event);
+    return last.after().tombstone() && last.file() == 0;
+  }
+
+  private RowEvent last(RowEvent event) {
+    return last(event, hash -> log.ofKey(hash, event.position() - 1));
+  }
+
+  /** The newest event of the same row. */
+  private static RowEvent last(RowEvent event, LongFunction<List<RowEvent>> ofKey) {
+    RowEvent last = event;
+    while (true) {
+      long id = last.id();
+      long hash = last.after().tombstone() ? grave(last).keyHash() : last.after().keyHash();
+      Optional<RowEvent> next =
+          ofKey.apply(hash).stream()
+              .filter(it -> it.id() > id && !it.kind().isOfOrigin() && !isMark(it))
+              .filter(it -> it.before().keyHash() == hash)
+              .findFirst();
+      if (next.isEmpty()) {
+        return last;
+      }
+      last = next.get();
+    }
+  }
+
+  /** The key that the mirror has given the row which a file at a position has under this one. */
+  public static Optional<RowImage> newKey(
+      RowImage key, long position, long file, LongFunction<List<RowEvent>> ofKey) {
+    List<RowEvent> departures =
+        ofKey.apply(key.keyHash()).stream()
+            .filter(it -> it.position() > position)
+            .filter(it -> it.before().keyHash() == key.keyHash() && leaves(it))
+            .toList();
+    return departures.stream()
+        .filter(it -> it.kind() == RowEvent.Kind.CORRECTED && it.file() == file)
+        .reduce((older, newer) -> newer)
+        .or(
+            () ->
+                departures.stream()
+                    .filter(it -> !it.kind().isOfOrigin())
+                    .findFirst()
+                    .filter(it -> it.file() != file))
+        .map(it -> last(it, ofKey).after())
+        .filter(it -> !it.tombstone() && it.keyHash() != key.keyHash())
+        .map(RowImage::keyOnly);
+  }
+
+  /** Stands for the key of a deleted row, which a concurrent change of its key can bring back. */
+  private static RowImage grave(RowEvent delete) {
+    return delete
+        .after()
+        .under(delete.after().key(), ~delete.after().keyHash() + delete.position());
+  }
+
+  /** Stands between two keys of a row, so that rows can exchange their keys. */
+  private static RowImage transit(RowImage former) {
+    return former.under(former.key(), ~former.keyHash());
+  }
+
+  /** The events by which a stored row has got its key and references, the newest first. */
+  List<RowEvent> steps(RowImage row) {
+    List<RowEvent> steps = new ArrayList<>();
+    RowImage key = row;
+    long before = Long.MAX_VALUE;
+    while (true) {
+      long hash = key.keyHash();
+      long limit = before;
+      Optional<RowEvent> step =
+          unseen(key)
+              .filter(it -> it.id() < limit && !isMark(it))
+              .filter(
+                  it -> it.kind() != RowEvent.Kind.JOINED && it.kind() != RowEvent.Kind.FOLLOWED)
+              .filter(it -> !it.kind().isOfOrigin() || isUnder(it.after(), hash))
+              .reduce((older, newer) -> newer);
+      if (step.isEmpty() || !isUnder(step.get().after(), hash)) {
+        return steps;
+      }
+      steps.add(step.get());
+      key = step.get().before();
+      before = step.get().id();
+    }
+  }
+
+  private static boolean isUnder(RowImage row, long keyHash) {
+    return !row.tombstone() && row.keyHash() == keyHash;
+  }
+
+  /** Whether a key has got another row that the origin had not seen. */
+  boolean isInserted(RowImage row) {
+    return window.insertedAt(row.keyHash(), shown(row), changes.origin(), changes.file()) >= 0;
+  }
+
+  /**
+   * Whether the origin has given a stored row another key, and has not seen that this has failed.
+   */
+  boolean isMisplaced(RowImage row) {
+    return steps(row).stream()
+        .anyMatch(it -> it.kind().isOfOrigin() && Change.moves(it.before(), it.after()));
+  }
+
+  /** Like {@link #isInserted}, but not for an old row that has got another key. */
+  boolean isNew(RowImage row) {
+    return isInserted(row)
+        && steps(row).stream().noneMatch(it -> Change.moves(it.before(), it.after()));
+  }
+
+  /**
+   * Adds what later change sets need to know. A row leaves a key before another one arrives there,
+   * so that no event is taken for a later one of that row.
+   *
+   * @param replaced the keys under which the origin no longer has the same row
+   */
+  void add(Draft draft, Stream<RowImage> replaced) {
+    Fit fit = draft.fit();
+    List<Runnable> arrive = new ArrayList<>();
+    for (Change change : fit.changes()) {
+      RowImage former = change.former();
+      RowImage row = change.row();
+      Optional<RowEvent> delete = draft.departure(change).filter(it -> !row.tombstone());
+      if (delete.isPresent()) {
+        RowImage grave = grave(last(delete.get()));
+        arrive.add(() -> addChange(change, grave, row, draft));
+      } else if (Change.moves(former, row) && fit.formerly(row).isPresent()) {
+        addChange(change, former, transit(former), draft);
+        arrive.add(() -> addChange(change, transit(former), row, draft));
+      } else if (matters(former, row)) {
+        addChange(change, former, row, draft);
+      }
+    }
+    arrive.forEach(Runnable::run);
+    replaced
+        .filter(key -> departure(key).isPresent())
+        .forEach(key -> add(changes.file(), RowEvent.Kind.CHANGED, key, key));
+    fit.changes().forEach(it -> addCorrection(it, draft));
+  }
+
+  private void addChange(Change change, RowImage before, RowImage after, Draft draft) {
+    RowEvent.Kind kind =
+        draft.passesChildren(change) ? RowEvent.Kind.REPLACED : RowEvent.Kind.CHANGED;
+    add(change.isDerived() ? 0 : changes.file(), kind, before, after);
+  }
+
+  private void addCorrection(Change change, Draft draft) {
+    RowImage row = change.row();
+    RowImage wanted = change.wanted();
+    Optional<RowImage> survivor = draft.survivor(change).flatMap(draft::present);
+    if (survivor.isPresent()) {
+      RowEvent.Kind kind =
+          draft.departure(change).isPresent()
+              ? RowEvent.Kind.CORRECTED
+              : draft.isDuplicate(change, survivor.get())
+                  ? RowEvent.Kind.JOINED
+                  : RowEvent.Kind.FOLLOWED;
+      add(changes.file(), kind, wanted, survivor.get());
+    } else if (!change.isDerived()
+        && (wanted.tombstone() != row.tombstone() || matters(wanted, row))) {
+      add(changes.file(), RowEvent.Kind.CORRECTED, wanted, row);
+    }
+  }
+
+  private boolean matters(RowImage before, RowImage after) {
+    if (before.tombstone() || after.tombstone()) {
+      return !before.tombstone();
+    }
+    return Change.moves(before, after)
+        || constraints.from(after.table()).stream()
+            .anyMatch(it -> !it.of(before).equals(it.of(after)))
+        || constraints.to(after.table()).stream()
+            .anyMatch(it -> !it.to(before).equals(it.to(after)));
+  }
+
+  private void add(long file, RowEvent.Kind kind, RowImage before, RowImage after) {
+    log.add(new RowEvent(0, position, file, kind, outline(tx, before), outline(tx, after)));
+  }
+
+  /** Without the values that no constraint ties to a key or a reference. */
+  static RowImage outline(ApplyTransaction tx, RowImage row) {
+    if (row.tombstone()) {
+      return row.keyOnly();
+    }
+    MergeTarget target = tx.merging();
+    ColumnGroups groups = target.groups(tx.row(row)).orElseThrow();
+    Set<Integer> tied = new HashSet<>(groups.unique());
+    target
+        .constraints()
+        .from(row.table())
+        .forEach(it -> tied.addAll(Draft.columns(row, it.places())));
+    List<SqliteValue> none =
+        Collections.nCopies(row.shape().columns().size(), SqliteValue.Null.NULL);
+    return row.values().size() < none.size()
+        ? row.with(none)
+        : groups.revert(row.with(none), row, tied);
+  }
+}

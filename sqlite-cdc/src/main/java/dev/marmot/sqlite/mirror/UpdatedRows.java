@@ -1,0 +1,65 @@
+package dev.marmot.sqlite.mirror;
+
+import dev.marmot.sqlite.Conflict;
+import dev.marmot.sqlite.Conflict.Reason;
+import dev.marmot.sqlite.RowEvent;
+import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.WriterEntry;
+import dev.marmot.sqlite.apply.MergeTarget;
+import dev.marmot.sqlite.mirror.Resolver.Resolution;
+import dev.marmot.sqlite.mirror.RowState.Race;
+import java.util.Optional;
+
+/**
+ * The rule {@code keep}: an update keeps its row against a concurrent delete, whichever is ordered
+ * first. Under {@code overwrite}, the write that is ordered last stays. Confined to one change set.
+ */
+record UpdatedRows(MergeTarget target, Draft draft, RowHistory history, Applying applying) {
+  /**
+   * Whether an update is to have an effect although an application has deleted or replaced its row.
+   * Once the row is back, so does a change of its key or a delete, which {@link #decide} may still
+   * undo.
+   */
+  boolean outlasts(RowImage update, RowImage ordered, WriterEntry replacer) {
+    String table = update.table();
+    return (target.overwrites(table)
+            || (replacer.sort() == WriterEntry.Sort.DELETED && target.keepsUpdatedRows(table)))
+        && replacer.origin() != 0
+        && !(update.tombstone() && ordered.tombstone())
+        && !update.resent()
+        && !(update.edit().isPatch() && update.edit().former().isEmpty())
+        && (!ordered.tombstone()
+            || history
+                .departure(update)
+                .filter(it -> it.kind() == RowEvent.Kind.CHANGED && it.after().tombstone())
+                .filter(it -> history.successor(it).isEmpty()) // it may be back under another key
+                .isPresent());
+  }
+
+  /**
+   * Undoes a delete that had not seen an update, and logs the delete that loses in either order.
+   *
+   * @param gone how the row had left its key
+   */
+  void decide(Resolution one, Change change, Optional<RowEvent> gone) {
+    Race race = one.key().race();
+    String table = change.former().table();
+    boolean keeps = target.keepsUpdatedRows(table);
+    if (!race.concurrent() || !(keeps || target.overwrites(table))) {
+      return;
+    }
+    RowImage key = change.former().keyOnly();
+    if (keeps && change.wanted().tombstone() && race.overwrites()) {
+      draft.log(change, key, Reason.DELETED, race.writer(), Optional.empty());
+      draft.set(change, change.former());
+    } else if (change.isNew() && gone.filter(it -> !it.kind().isOfOrigin()).isPresent()) {
+      int origin = applying.changes().origin();
+      draft.departed(change, gone.get());
+      draft
+          .entries(change)
+          .put(
+              Reason.DELETED,
+              new Conflict(key, race.writer(), origin, applying.position(), Reason.DELETED));
+    }
+  }
+}
