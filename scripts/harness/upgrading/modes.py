@@ -118,7 +118,8 @@ def check(home: str, old: str, has_primary: bool) -> None:
         print(f"  the applications committed {len(commits)} transactions", flush=True)
         for node in nodes:
             barrier(node)
-        contention.check(nodes, sum(len(racer.commits) for racer in racers))
+        if racers:
+            contention.check(nodes, sum(len(racer.commits) for racer in racers))
         oracle.write(three, "ALTER TABLE item ADD COLUMN added DEFAULT 'after the upgrade'")
         barrier(three)
         oracle.check(nodes)
