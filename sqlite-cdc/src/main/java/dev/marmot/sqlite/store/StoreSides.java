@@ -403,9 +403,7 @@ record StoreSides(
     Warnings.heldBack(notSent, maxRowBytes, warnings);
     guard.warning().ifPresent(warnings::add);
     ApplicationTransactions.of(write.connection()).warning().ifPresent(warnings::add);
-    if (!capture.sendsDocuments()) {
-      Warnings.unsentDocuments(status.withSchema("list the tables", (in, read) -> read), warnings);
-    }
+
     warnings.addAll(status.warnings());
     return List.copyOf(warnings);
   }

@@ -19,7 +19,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /** Puts into words what the operator should know about a file. Pure functions. */
@@ -108,15 +107,6 @@ final class Warnings {
                         + " largest has %d bytes, and more than --max-row-bytes=%d are not sent; make"
                         + " them smaller, or raise the limit (with more heap) on all nodes")
                     .formatted(table, in.size(), in.get(0).bytes(), maxRowBytes)));
-  }
-
-  /** A member may run an earlier release. */
-  static void unsentDocuments(DatabaseSchema schema, List<String> warnings) {
-    for (String table : new TreeSet<>(schema.documents().keySet())) {
-      warnings.add(
-          "table %s is not replicated yet: not all nodes are known to support full-text and R-Tree tables; upgrade and start every node"
-              .formatted(table));
-    }
   }
 
   /** Tables that were written past their search index. */
