@@ -1,10 +1,7 @@
 package dev.marmot.sqlite.patch;
 
 import dev.marmot.sqlite.db.DatabaseFile;
-import dev.marmot.sqlite.db.OwnTable;
-import dev.marmot.sqlite.db.Query;
-import dev.marmot.sqlite.db.Statements;
-import dev.marmot.sqlite.db.Waiting;
+import dev.marmot.sqlite.db.MetaText;
 import dev.marmot.sqlite.schema.Sql;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -125,18 +122,12 @@ public record MergePolicy(long version, List<PolicyRule> rules) {
 
   /** What a file stores, which need not have Marmot's tables. */
   public static Optional<MergePolicy> load(Connection connection) throws SQLException {
-    return OwnTable.META.exists(connection)
-        ? Statements.text(
-                connection, "SELECT value FROM main.__marmot_meta WHERE key='" + KEY + "'")
-            .map(MergePolicy::parse)
-        : Optional.empty();
+    return MetaText.load(connection, KEY).map(MergePolicy::parse);
   }
 
   /** In a transaction. */
   public void save(Connection connection) throws SQLException {
-    try (Query query = new Query(connection, "REPLACE INTO main.__marmot_meta VALUES(?1,?2)")) {
-      query.bind(1, KEY).bind(2, text()).update();
-    }
+    MetaText.save(connection, KEY, text());
   }
 
   /** Gives this policy to a file that has none and that no store has open. */
@@ -144,15 +135,7 @@ public record MergePolicy(long version, List<PolicyRule> rules) {
     DatabaseFile file = new DatabaseFile(database, LOCK_WAIT);
     try (Connection connection = file.connect()) {
       if (load(connection).isEmpty()) {
-        var unused =
-            Waiting.immediately(
-                connection,
-                "record the merge policy",
-                () -> {
-                  OwnTable.META.create(connection);
-                  save(connection);
-                  return true;
-                });
+        MetaText.commit(connection, "record the merge policy", KEY, text());
       }
     } catch (SQLException e) {
       throw file.explained("open", e);

@@ -1,10 +1,7 @@
 package dev.marmot.sqlite.settings;
 
 import dev.marmot.sqlite.db.DatabaseFile;
-import dev.marmot.sqlite.db.OwnTable;
-import dev.marmot.sqlite.db.Query;
-import dev.marmot.sqlite.db.Statements;
-import dev.marmot.sqlite.db.Waiting;
+import dev.marmot.sqlite.db.MetaText;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -107,33 +104,19 @@ public record ClusterSettings(
 
   /** What a file stores, which need not have Marmot's tables. */
   public static Optional<ClusterSettings> load(Connection connection) throws SQLException {
-    return OwnTable.META.exists(connection)
-        ? Statements.text(
-                connection, "SELECT value FROM main.__marmot_meta WHERE key='" + KEY + "'")
-            .map(ClusterSettings::parse)
-        : Optional.empty();
+    return MetaText.load(connection, KEY).map(ClusterSettings::parse);
   }
 
   /** In a transaction. */
   public void save(Connection connection) throws SQLException {
-    try (Query query = new Query(connection, "REPLACE INTO main.__marmot_meta VALUES(?1,?2)")) {
-      query.bind(1, KEY).bind(2, text()).update();
-    }
+    MetaText.save(connection, KEY, text());
   }
 
   /** Gives these settings to a file of a new cluster that no store has open. */
   public void saveAsFirst(Path database) {
     DatabaseFile file = new DatabaseFile(database, LOCK_WAIT);
     try (Connection connection = file.connect()) {
-      var unused =
-          Waiting.immediately(
-              connection,
-              "record the settings",
-              () -> {
-                OwnTable.META.create(connection);
-                save(connection);
-                return true;
-              });
+      MetaText.commit(connection, "record the settings", KEY, text());
     } catch (SQLException e) {
       throw file.explained("open", e);
     }
