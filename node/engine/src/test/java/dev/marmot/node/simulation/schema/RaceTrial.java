@@ -1,8 +1,10 @@
 package dev.marmot.node.simulation.schema;
 
 import com.google.common.base.Throwables;
+import com.google.common.collect.Sets;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.marmot.sqlite.Conflict;
+import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.db.SqliteError;
 import dev.marmot.sqlite.db.Statements;
@@ -19,8 +21,10 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,7 +35,12 @@ final class RaceTrial implements AutoCloseable {
   private static final int LEAST_ROWS = 5;
 
   private final List<RaceTable> tables = new ArrayList<>();
+
+  /** By table, the rule under which its last writer wins; the other tables merge. */
+  private final Map<String, String> whole = new TreeMap<>();
+
   private final Random random;
+  private final String policy;
   private final MergingCluster cluster;
 
   private long born = 1;
@@ -44,6 +53,11 @@ final class RaceTrial implements AutoCloseable {
   private final Set<String> inserted = new HashSet<>();
   private final Set<String> deleted = new HashSet<>();
   private final Map<String, Long> increments = new HashMap<>();
+
+  /** The versions that applications have written, and those that they have replaced or deleted. */
+  private final Set<Version> written = new HashSet<>();
+
+  private final Set<Version> replaced = new HashSet<>();
 
   /** By node and table, the ids that the file has had when its application wrote. */
   private final Map<List<Object>, Set<String>> ids = new HashMap<>();
@@ -62,7 +76,10 @@ final class RaceTrial implements AutoCloseable {
     }
   }
 
-  private record Row(String table, String text, long counter, String parent) {}
+  private record Row(String table, String text, long counter, String parent, Version version) {}
+
+  /** The two columns of a row that no constraint uses, so that no undo concerns them. */
+  private record Version(String table, String name, String note, long counter) {}
 
   RaceTrial(Path place, long seed) throws SQLException {
     this.random = new Random(new SplittableRandom(seed).nextLong());
@@ -70,10 +87,21 @@ final class RaceTrial implements AutoCloseable {
     for (int i = 1 + random.nextInt(3); i > 0; i--) {
       tables.add(RaceTable.generate(random, tables));
     }
-    String counters =
-        tables.stream()
-            .filter(RaceTable::counts)
-            .map(it -> "counter " + it.name() + ".n")
+    if (seed % 3 == 2) {
+      whole.put(RaceTable.any(random, tables).name(), "overwrite");
+      for (RaceTable table : tables) {
+        whole.compute(
+            table.name(),
+            (name, rule) ->
+                RaceTable.any(random, Arrays.asList(rule, rule, "overwrite", "disposable")));
+      }
+    }
+    policy =
+        Stream.of(
+                tables.stream().filter(this::counts).map(it -> "counter " + it.name() + ".n"),
+                whole.entrySet().stream().map(it -> it.getValue() + " " + it.getKey()),
+                Stream.of("keep *").filter(it -> seed % 8 == 1))
+            .flatMap(rules -> rules)
             .collect(Collectors.joining("; "));
     cluster =
         new MergingCluster(
@@ -83,7 +111,15 @@ final class RaceTrial implements AutoCloseable {
             node ->
                 (seed % 4 == 0 ? node : node.withKeyBlocks())
                     .withWholeTransactions()
-                    .withMerging(counters + (seed % 8 == 1 ? "; keep *" : ""), Set.of()));
+                    .withMerging(policy, Set.of()));
+  }
+
+  private boolean counts(RaceTable table) {
+    return table.counts() && !whole.containsKey(table.name());
+  }
+
+  private boolean isDisposable(String table) {
+    return "disposable".equals(whole.get(table));
   }
 
   private String schema() {
@@ -100,6 +136,8 @@ final class RaceTrial implements AutoCloseable {
     inserted.clear();
     deleted.clear();
     increments.clear();
+    written.clear();
+    replaced.clear();
     Arrays.fill(keys, born);
     born += 100;
     try {
@@ -205,11 +243,17 @@ final class RaceTrial implements AutoCloseable {
       Map<String, Row> after = rows(cluster.file(id));
       before.keySet().stream().filter(it -> !after.containsKey(it)).forEach(deleted::add);
       after.keySet().stream().filter(it -> !before.containsKey(it)).forEach(inserted::add);
+      written.addAll(Sets.difference(versions(after), versions(before)));
+      replaced.addAll(Sets.difference(versions(before), versions(after)));
       after.forEach(
           (name, row) ->
               increments.merge(
                   name, row.counter() - before.getOrDefault(name, row).counter(), Long::sum));
     }
+  }
+
+  private static Set<Version> versions(Map<String, Row> rows) {
+    return rows.values().stream().map(Row::version).collect(Collectors.toSet());
   }
 
   /** False if a constraint refuses it. */
@@ -237,11 +281,11 @@ final class RaceTrial implements AutoCloseable {
       for (List<String> row :
           Shop.read(
               file,
-              "SELECT born, format('%%Q,%%Q,%%Q,%%d,%%d,%%d,NULL,%%d', id, ref, code, place, live, n, born), n, %s FROM %s c"
+              "SELECT born, format('%%Q,%%Q,%%Q,%%d,%%d,%%d,%%s,%%d', id, ref, code, place, live, n, quote(note), born), n, %s, quote(note) FROM %s c"
                   .formatted(parent, table.name()))) {
-        Row one =
-            new Row(
-                table.name(), row.get(1), Long.parseLong(row.get(2)), String.valueOf(row.get(3)));
+        long counter = Long.parseLong(row.get(2));
+        Version version = new Version(table.name(), row.get(0), row.get(4), counter);
+        Row one = new Row(table.name(), row.get(1), counter, String.valueOf(row.get(3)), version);
         expect(rows.put(row.get(0), one) == null, "a doubled row", row.get(0));
       }
     }
@@ -259,13 +303,18 @@ final class RaceTrial implements AutoCloseable {
         (name, row) ->
             expect(after.containsKey(name) || isDeleted(name, before), "an old row removed", name));
     expect(orphans(cluster.file(1)).isEmpty(), "an orphan stays", "");
-    for (String name : inserted) {
+    for (Version version : written) {
+      String name = version.name();
       expect(
-          after.containsKey(name) || deleted.contains(name) || !logged(entries, name).isEmpty(),
+          !inserted.contains(name)
+              || isDisposable(version.table())
+              || after.containsKey(name)
+              || deleted.contains(name)
+              || !logged(entries, name).isEmpty(),
           "a new row lost without an entry",
           name);
     }
-    List<String> counted = tables.stream().filter(RaceTable::counts).map(RaceTable::name).toList();
+    List<String> counted = tables.stream().filter(this::counts).map(RaceTable::name).toList();
     after.forEach(
         (name, row) -> {
           long sum =
@@ -280,7 +329,39 @@ final class RaceTrial implements AutoCloseable {
               "a wrong counter",
               name + " lacks " + (sum - row.counter()));
         });
+    judgeWholeRows(versions(before), versions(after), entries);
     entries.forEach(it -> earlier.add(MergingCluster.identity(it)));
+  }
+
+  /** Where the last writer wins, no row is a mix of two writes, and the loser is logged. */
+  private void judgeWholeRows(Set<Version> before, Set<Version> after, List<Conflict> entries) {
+    for (Version row : after) {
+      expect(
+          !whole.containsKey(row.table()) || before.contains(row) || written.contains(row),
+          "a whole row that nobody wrote",
+          row);
+    }
+    for (Version row : written) {
+      expect(
+          !"overwrite".equals(whole.get(row.table()))
+              || after.contains(row)
+              || replaced.contains(row)
+              || logged(entries, row.name()).stream().anyMatch(it -> shows(it.losing(), row)),
+          "a whole row lost without an entry",
+          row);
+    }
+    entries.forEach(
+        it -> expect(!isDisposable(it.losing().table()), "an entry of a disposable row", it));
+  }
+
+  private static boolean shows(RowImage image, Version version) {
+    return text(image, "note").equals(version.note())
+        && text(image, "n").equals(String.valueOf(version.counter()));
+  }
+
+  private static String text(RowImage image, String column) {
+    SqliteValue value = image.values().get(image.shape().columns().indexOf(column));
+    return value instanceof SqliteValue.Int number ? String.valueOf(number.value()) : "NULL";
   }
 
   private List<Conflict> newEntries() {
@@ -307,15 +388,9 @@ final class RaceTrial implements AutoCloseable {
   }
 
   private static List<Conflict> logged(List<Conflict> entries, String name) {
-    SqliteValue value = new SqliteValue.Int(Long.parseLong(name));
     return entries.stream()
         .filter(it -> !it.losing().tombstone())
-        .filter(
-            it ->
-                it.losing()
-                    .values()
-                    .get(it.losing().shape().columns().indexOf("born"))
-                    .equals(value))
+        .filter(it -> text(it.losing(), "born").equals(name))
         .toList();
   }
 
@@ -327,7 +402,7 @@ final class RaceTrial implements AutoCloseable {
 
   /** In the words of {@code merge-rules.txt}, with what each node has in the end. */
   private String story(Map<String, Row> before, long start) throws SQLException {
-    StringBuilder story = new StringBuilder(schema());
+    StringBuilder story = new StringBuilder(schema() + "1 declares " + policy + "\n");
     before
         .values()
         .forEach(
