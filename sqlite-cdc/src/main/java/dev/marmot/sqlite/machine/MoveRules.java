@@ -39,7 +39,6 @@ final class MoveRules {
    * @param own whether this very file has the rows under their old keys
    */
   void apply(List<Moved> moved, ChangeSet changes, boolean own, long position) {
-    Consumer<RowImage> uncovered = image -> defer(tx.row(image), position);
     List<RowMove> moves = new ArrayList<>(moved.size());
     for (Moved row : moved) {
       RowImage from = row.from();
@@ -68,7 +67,8 @@ final class MoveRules {
                     tx.row(row.from()),
                     row.to(),
                     pending -> pending.moveTo(row.to(), changes.maxSeq()),
-                    uncovered));
+                    changes.origin(),
+                    position));
       }
       if (rules.keep(Rule.PENDING_KEYS_FOLLOW)) {
         tx.followKeys(moves, changes.maxSeq())
@@ -78,7 +78,8 @@ final class MoveRules {
                         tx.row(row.from()),
                         row.to(),
                         pending -> pending.rekey(row.to()),
-                        uncovered));
+                        changes.origin(),
+                        position));
       }
     }
   }
@@ -99,7 +100,7 @@ final class MoveRules {
 
   /** At the origin the row stands under the old key, and hides what the order log has there. */
   private void move(
-      ReplicaRow row, RowImage to, Consumer<ReplicaRow> moving, Consumer<RowImage> uncovered) {
+      ReplicaRow row, RowImage to, Consumer<ReplicaRow> moving, int self, long position) {
     if (row.pending().isEmpty()) {
       return;
     }
@@ -108,10 +109,14 @@ final class MoveRules {
     row.unskip();
     // An application may have given the new key to a row of its own: that one loses, as elsewhere.
     Optional<RowImage> taken = tx.row(to).stored();
+    taken
+        .filter(image -> tx.row(image).pending().isPresent()) // the mirror logs an ordered one
+        .map(image -> new Conflict(image.plain(), self, self, position, Reason.INSERTED_TWICE))
+        .ifPresent(tx.merging()::logPending);
     taken.ifPresent(image -> tx.row(image).delete());
     moving.accept(row);
     taken.ifPresent(image -> tx.row(image).hide());
-    hidden.filter(image -> !image.tombstone()).ifPresent(uncovered);
+    hidden.filter(image -> !image.tombstone()).ifPresent(image -> defer(tx.row(image), position));
   }
 
   private void defer(ReplicaRow row, long position) {
