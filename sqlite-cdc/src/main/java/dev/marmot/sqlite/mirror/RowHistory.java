@@ -258,8 +258,12 @@ public final class RowHistory {
 
   /** Like {@link #isInserted}, but not for an old row that has got another key. */
   boolean isNew(RowImage row) {
-    return isInserted(row)
-        && steps(row).stream().noneMatch(it -> Change.moves(it.before(), it.after()));
+    return isInserted(row) && !hasMoved(row);
+  }
+
+  /** Whether a stored row has got its key by a change that the origin had not seen. */
+  boolean hasMoved(RowImage row) {
+    return steps(row).stream().anyMatch(it -> Change.moves(it.before(), it.after()));
   }
 
   /**

@@ -22,7 +22,7 @@ record UpdatedRows(MergeTarget target, Draft draft, RowHistory history, Applying
    */
   boolean outlasts(RowImage update, RowImage ordered, WriterEntry replacer) {
     String table = update.table();
-    return (target.overwrites(table)
+    return ((target.overwrites(table) && !meetsChangedKey(update, ordered))
             || (replacer.sort() == WriterEntry.Sort.DELETED && target.keepsUpdatedRows(table)))
         && replacer.origin() != 0
         && !(update.tombstone() && ordered.tombstone())
@@ -34,6 +34,16 @@ record UpdatedRows(MergeTarget target, Draft draft, RowHistory history, Applying
                 .filter(it -> it.kind() == RowEvent.Kind.CHANGED && it.after().tombstone())
                 .filter(it -> history.successor(it).isEmpty()) // it may be back under another key
                 .isPresent());
+  }
+
+  /** The write would double a row that has left the key, or remove an old one that has got it. */
+  private boolean meetsChangedKey(RowImage update, RowImage ordered) {
+    return history.hasMoved(ordered)
+        || history
+            .departure(update)
+            .flatMap(history::successor)
+            .filter(it -> it.keyHash() != update.keyHash())
+            .isPresent();
   }
 
   /**

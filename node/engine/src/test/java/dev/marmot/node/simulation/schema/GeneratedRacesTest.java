@@ -20,7 +20,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Races over generated schemas. {@code -Dfrom} and {@code -Dcount} choose the seeds, each of which
- * is one schema with twenty races, or {@code -Draces}.
+ * is one schema with twenty races, or {@code -Draces}. {@code -Dfrom=2 -Dstep=3} gives only schemas
+ * with tables whose last writer wins.
  */
 @Tag("ci")
 final class GeneratedRacesTest {
@@ -33,7 +34,8 @@ final class GeneratedRacesTest {
     long from = Long.getLong("from", 1);
     Map<String, List<String>> failures = new TreeMap<>();
     int races = 0;
-    for (long seed = from; seed < from + Integer.getInteger("count", 15); seed++) {
+    for (int n = 0; n < Integer.getInteger("count", 15); n++) {
+      long seed = from + n * Long.getLong("step", 1);
       Path place = Files.createDirectory(directory.resolve("seed" + seed));
       try (RaceTrial trial = new RaceTrial(place, seed)) {
         for (int i = 0; i < RACES; i++) {
