@@ -58,6 +58,9 @@ public final class Decider {
   /** By the hash of the key that its row has got, the tombstone of each changed key. */
   private final Map<Long, RowImage> formerKeys = new HashMap<>();
 
+  /** The values of that map. */
+  private final Set<RowImage> paired = new HashSet<>();
+
   /**
    * @param contended false if the origin had seen all ordered rows, so that nothing can lose
    */
@@ -88,7 +91,7 @@ public final class Decider {
   public Decision decide(List<RowImage> rows) {
     rows.forEach(row -> sent.put(row.keyHash(), row));
     rows.forEach(this::pair);
-    Set<RowImage> paired = new HashSet<>(formerKeys.values());
+    paired.addAll(formerKeys.values());
     // An insert has to know whether the row under its key is leaving.
     for (RowImage row : rows.stream().sorted(DELETES_FIRST).toList()) {
       if (!isInsert(row) && !(row.tombstone() && paired.contains(row))) {
@@ -173,7 +176,8 @@ public final class Decider {
     RowImage ordered = ordered(tx, row);
     Race race = contended ? states.race(image, row) : Race.NONE;
     WriterEntry replacer = race.replacer();
-    if (replacer != null && updatedRows.outlasts(written, ordered, replacer)) {
+    if (replacer != null
+        && updatedRows.outlasts(written, ordered, replacer, paired.contains(image))) {
       boolean overwrites = race.overwrites() && (!written.tombstone() || isUpdatedByOther(written));
       race = new Race(true, overwrites, race.writer(), null);
       written = ordered.tombstone() ? written.edited(Edit.WHOLE, false) : written;

@@ -18,11 +18,13 @@ record UpdatedRows(MergeTarget target, Draft draft, RowHistory history, Applying
   /**
    * Whether an update is to have an effect although an application has deleted or replaced its row.
    * Once the row is back, so does a change of its key or a delete, which {@link #decide} may still
-   * undo.
+   * undo. A change of key does not take along another row that was inserted in its row's place.
    */
-  boolean outlasts(RowImage update, RowImage ordered, WriterEntry replacer) {
+  boolean outlasts(RowImage update, RowImage ordered, WriterEntry replacer, boolean changesKey) {
     String table = update.table();
-    return ((target.overwrites(table) && !meetsChangedKey(update, ordered))
+    return ((target.overwrites(table)
+                && !meetsChangedKey(update, ordered)
+                && !(changesKey && history.isInserted(ordered)))
             || (replacer.sort() == WriterEntry.Sort.DELETED && target.keepsUpdatedRows(table)))
         && replacer.origin() != 0
         && !(update.tombstone() && ordered.tombstone())
