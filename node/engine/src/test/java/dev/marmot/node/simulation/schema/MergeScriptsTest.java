@@ -123,8 +123,8 @@ final class MergeScriptsTest {
         .isInstanceOf(AssertionError.class);
   }
 
-  static Stream<Rule> rulesOfRows() {
-    return Stream.of(Rule.values()).filter(it -> scriptOf(it).isPresent());
+  static Set<Rule> rulesOfRows() {
+    return Rule.ofRows();
   }
 
   @ParameterizedTest
