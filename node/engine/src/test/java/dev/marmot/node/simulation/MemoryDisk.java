@@ -56,10 +56,15 @@ final class MemoryDisk {
     versions.clear();
     versions.add(new Version(newest.file(), List.of()));
     if (syncs++ % IMAGE_EVERY == 0) {
-      images.addLast(newest.file());
-      if (images.size() > MOST_IMAGES) {
-        images.removeFirst();
-      }
+      takeImage();
+    }
+  }
+
+  /** Keeps a copy of what is durable now. */
+  void takeImage() {
+    images.addLast(durable());
+    if (images.size() > MOST_IMAGES) {
+      images.removeFirst();
     }
   }
 

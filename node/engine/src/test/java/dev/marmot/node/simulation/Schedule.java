@@ -95,7 +95,7 @@ record Schedule(long seed, Setup setup, List<Step> steps, List<Integer> kept) {
     if (seed % 13 == 1 || seed % 13 == 9) {
       ground.add(Setup.Ground.SLOW_DISKS);
     }
-    if (seed % 12 == 0) {
+    if (seed % 12 == 6) {
       ground.add(Setup.Ground.OLDER_DISKS);
     }
     return ground;

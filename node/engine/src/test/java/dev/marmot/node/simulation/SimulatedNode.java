@@ -91,6 +91,9 @@ final class SimulatedNode {
     this.id = id;
     this.world = world;
     this.disk = new MemoryDisk(world.nextFile());
+    if (world.has(Setup.Ground.OLDER_DISKS)) {
+      disk.takeImage(); // it lacks whatever the node sends
+    }
     this.application = new Application(id, disk, world);
     this.floors = new Floor[world.logs().logs()];
     Arrays.fill(floors, Floor.NONE);

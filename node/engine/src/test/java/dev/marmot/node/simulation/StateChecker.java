@@ -81,6 +81,11 @@ final class StateChecker {
         before.position,
         after.position);
     check(node, after.state(), after);
+    if (after.settledSeq > before.settledSeq) {
+      for (LocalWrite write : WriteLedger.coveredBy(after, after.settledSeq)) {
+        Violation.check(write.covered, "n%d takes %s for sent, and it never was", node, write);
+      }
+    }
   }
 
   /**
