@@ -20,8 +20,8 @@ MODES: dict[str, Callable[[str, str], None]] = {
 SCENARIOS: dict[int, dict[str, Callable[[str, str], None]]] = {
     1: {"all": format_one.check}, 2: {"all": together.check}, 3: {"all": together.check},
     4: {"all": together.check, "directory": directory_mode.check, "long-names": directory_mode.check_long_names,
-        "busy-row": busy_row.check},
-    5: MODES, 6: MODES | {"busy-row": busy_row.check}}
+        "busy-row": busy_row.check, "alone": busy_row.check_alone},
+    5: MODES, 6: MODES | {"busy-row": partial(busy_row.check, has_sink=True)}}
 FIXTURES = {3: ["all", "primary"]} | {number: ["all", "primary", "directory", "init"] for number in (4, 5, 6)}
 
 
@@ -76,7 +76,7 @@ Applications write meanwhile. A half upgraded cluster must say what to do. Print
 Exit code 0: all nodes have the rows of a plain SQLite file, and no conflict, rejected row or file was lost.""")
     parser.add_argument("commit", nargs="?", help=f"{', '.join(RELEASES.values())}, or a later commit")
     parser.add_argument("--launcher", help="runs that commit, which is then not built")
-    parser.add_argument("names", nargs="*", help=f"only these of {', '.join(MODES)}, busy-row and long-names;"
+    parser.add_argument("names", nargs="*", help=f"only these of {', '.join(MODES)}, busy-row, alone and long-names;"
                                                  f" with --fixture, one of {', '.join(FIXTURES[4])}")
     parser.add_argument("--fixture", metavar="FILE", help="upgrade nothing; pack the stopped cluster for the tests")
     options = parser.parse_args()

@@ -13,6 +13,7 @@ import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.PageCopy;
 import dev.marmot.sqlite.db.PrivateFiles;
+import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.db.Waiting;
@@ -164,6 +165,22 @@ public final class Mirror implements FeedStore, AutoCloseable {
       Seed.create(copy);
       Seed.save(copy, seed);
       EstimatedKeys.add(copy, keyHashes);
+      Statements.execute(copy, "COMMIT");
+    } catch (SQLException e) {
+      throw SqliteReplicationException.cannot("make a mirror of " + file, e);
+    }
+  }
+
+  /**
+   * Gives a sealed copy the spool of a mirror that has reached its position, before it is opened.
+   */
+  public static void inheritSpool(Path file, Path former) {
+    try (Connection copy = OrderedCopy.connect(file);
+        Query attach = new Query(copy, "ATTACH ?1 AS former")) {
+      attach.bind(1, former.toString()).update();
+      Statements.execute(copy, "PRAGMA main.synchronous=FULL");
+      Statements.execute(copy, "BEGIN");
+      Spool.inherit(copy);
       Statements.execute(copy, "COMMIT");
     } catch (SQLException e) {
       throw SqliteReplicationException.cannot("make a mirror of " + file, e);

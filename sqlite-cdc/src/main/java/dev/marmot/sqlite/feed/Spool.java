@@ -10,6 +10,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 
 /**
  * The pieces of the feed, in a table of the mirror, so that they are committed with its rows.
@@ -43,6 +44,22 @@ public final class Spool {
     Statements.execute(
         connection,
         "CREATE TABLE IF NOT EXISTS __marmot__feed_floor AS SELECT position FROM __marmot_state");
+  }
+
+  /**
+   * Gives a new mirror the pieces up to its position, from the mirror attached as {@code former}.
+   */
+  static void inherit(Connection connection) throws SQLException {
+    create(connection);
+    String position = "(SELECT position FROM main.__marmot_state)";
+    for (String sql :
+        List.of(
+            "INSERT INTO main.__marmot__feed SELECT * FROM former.__marmot__feed WHERE position<="
+                + position,
+            "UPDATE main.__marmot__feed_floor SET position=(SELECT min(position,%s) FROM former.__marmot__feed_floor)"
+                .formatted(position))) {
+      Statements.execute(connection, sql);
+    }
   }
 
   /** Begins at the mirror's position unless it has begun, or ends. In a transaction. */

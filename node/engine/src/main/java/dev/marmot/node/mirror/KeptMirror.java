@@ -72,14 +72,22 @@ final class KeptMirror {
     }
   }
 
-  /** Ends its feed, until it is exact. */
+  /**
+   * Hides its feed, until it is exact. After an upgrade the spool goes on unless a row is
+   * estimated, so that the seed's node continues the sinks.
+   */
   void withholdFeed() {
-    open.feed(false);
+    Standing standing = open.standing();
+    open.feed(
+        parts.awaitsSeed()
+            && parts.uses().spool().isPresent()
+            && !standing.estimates()
+            && standing.unknownRows() == 0);
     span = null;
     parts
         .view()
         .hide(
-            open.standing().seeded()
+            standing.seeded()
                 ? SEEDED
                 : "its mirror lacks rows that this node has yet to send; see marmot held");
   }

@@ -52,8 +52,8 @@ public record MirrorFiles(Path directory, String prefix, Path database, LongSupp
 
   /** Tells an operator what the mirror of a database needs. */
   public static String notice(Path database) {
-    return ("where all nodes write and tables merge, each keeps a mirror of the database in its Raft directory, and needs %,d MiB free there to make it."
-            + " A node without its mirror applies no changes. To run without one, set `marmot policy add overwrite '*'` before the applications write, or use one primary.")
+    return ("where all nodes write, each keeps a mirror of the database in its Raft directory, and needs %,d MiB free there to make it."
+            + " A node without its mirror applies no changes. To run without one, use one primary.")
         .formatted((neededBytes(database) >> 20) + 1);
   }
 

@@ -6,12 +6,12 @@ import dev.marmot.node.replication.order.ChunkIndex;
 import dev.marmot.sqlite.ChecksumMismatchException;
 import dev.marmot.sqlite.KnownRows;
 import dev.marmot.sqlite.RowImage;
-import dev.marmot.sqlite.snapshot.StagedReplica;
 import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.feed.Mirror;
 import dev.marmot.sqlite.feed.Seed;
 import dev.marmot.sqlite.patch.MirrorLink;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
+import dev.marmot.sqlite.snapshot.StagedReplica;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -121,12 +121,12 @@ final class MirrorSupply {
             it -> new MirrorApplier(parts.logs(), parts.chunks(), it, parts.rules()));
     try {
       KeptMirror opened = new KeptMirror(parts, open);
-      opened.omitIndexes();
-      if (!open.standing().isExact()) {
+      if (opened.isFormer() || !open.standing().isExact()) {
         opened.withholdFeed();
       }
       link.attach(file, files.outbox());
       opened.publish();
+      opened.omitIndexes(); // reopens it, with the feed as it is set by now
       mirror = opened;
       fileIsInexact = opened.isFormer();
       return opened;
@@ -267,7 +267,12 @@ final class MirrorSupply {
           make(
               () ->
                   Optional.of(store.mirrorSource().estimated(own.or(logged).or(others), estimated)),
-              copy -> Mirror.noteEstimates(copy, seed, estimated.build().toArray()));
+              copy -> {
+                Mirror.noteEstimates(copy, seed, estimated.build().toArray());
+                if (stopped != null && stopped.position() >= parts.filePosition()) {
+                  Mirror.inheritSpool(copy, stopped.open().file());
+                }
+              });
     } catch (SqliteReplicationException e) {
       if (stopped == null || !stopped.equals(mirror) || Thread.currentThread().isInterrupted()) {
         throw e;

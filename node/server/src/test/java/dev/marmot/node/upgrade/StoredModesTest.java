@@ -96,6 +96,21 @@ final class StoredModesTest {
     assertNothingIsLost(cluster);
   }
 
+  /** No node has a mirror, so only the stored logs tell what the row was. */
+  @Test
+  void columnsThatAllStoppedNodesWriteInOneRow_merge() throws Exception {
+    StoredCluster cluster = new StoredCluster(home, "format-4-all");
+    List<String> writes = List.of("title='of node 1'", "body='of node 2'", "views=views+3");
+    for (int node : NODES) {
+      String update = "UPDATE post SET " + writes.get(node - 1) + " WHERE id=1";
+      query(cluster.file(node, "app.db"), update);
+      query(plainFile(), update);
+    }
+    NODES.forEach(node -> start(cluster, node, Map.of()));
+
+    assertNothingIsLost(cluster);
+  }
+
   @Test
   void theWriterWithUnappliedEntries_mayStartLast() throws Exception {
     StoredCluster cluster = new StoredCluster(home, "format-6-all");

@@ -22,6 +22,9 @@ import dev.marmot.proto.v1.StatusRequest;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -49,6 +52,11 @@ final class StoredReleasesTest {
   void aStoppedCluster_keepsRowsUnsentCommitsConflictsAndRejectedRows(int format) throws Exception {
     StoredCluster cluster = new StoredCluster(home, format);
     Map<String, String> options = Map.of("shards", "2");
+    assertThat(
+            StoredCluster.query(
+                cluster.file(1, "app.db"), "SELECT id FROM account WHERE email='taken'"))
+        .as("the row that node 1 has applied")
+        .containsExactly(format == 1 ? "100" : "101");
     start(cluster, 3, options);
     assertListed(cluster.file(3, "held.json"), "rows", held(3));
     assertThat(Files.exists(cluster.directory(3).resolve("format-1"))).isEqualTo(format == 1);
@@ -62,10 +70,16 @@ final class StoredReleasesTest {
 
     // Schemas replicate now, so the seed has brought the table whose rows node 3 had rejected.
     assertThat(held(3).getRowsList()).isEmpty();
+    List<String> expected = new ArrayList<>(cluster.expectedRows());
+    if (format == 1) {
+      // Node 3's row was not ordered yet. Tables merge now, so the earlier row keeps the value.
+      assertThat(Collections.replaceAll(expected, "account 101 taken", "account 100 taken"))
+          .isTrue();
+    }
     for (int node : nodes.keySet()) {
       assertThat(StoredCluster.rows(cluster.file(node, "app.db")))
           .as("node " + node)
-          .isEqualTo(cluster.expectedRows());
+          .containsExactlyInAnyOrderElementsOf(expected);
       assertListed(cluster.file(node, "conflicts.json"), "conflicts", conflicts(node));
       await().atMost(SOON).untilAsserted(() -> assertUpgraded(cluster, node));
     }

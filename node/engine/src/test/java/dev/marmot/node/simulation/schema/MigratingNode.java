@@ -54,6 +54,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -88,6 +89,7 @@ final class MigratingNode implements AutoCloseable {
   private long freeBytes = Long.MAX_VALUE;
 
   private boolean standsStill;
+  private MirrorUses uses = new MirrorUses() {};
   private boolean powerLosses = true;
   private OriginOptions sending = OPTIONS;
   private FormerSender sender = new FormerSender(() -> false);
@@ -266,7 +268,7 @@ final class MigratingNode implements AutoCloseable {
             copy,
             chunks,
             new MirrorFiles(files.directory(), files.prefix(), file, () -> freeBytes),
-            new MirrorUses() {},
+            uses,
             rules);
     if (mirror.isBehindFile()) {
       mirror.replay(logs.stored());
@@ -312,6 +314,18 @@ final class MigratingNode implements AutoCloseable {
 
   Path mirrorDirectory() {
     return Path.of(file + ".mirror");
+  }
+
+  /** Its mirror keeps the spool of the feed. */
+  MigratingNode withFeed() {
+    uses =
+        new MirrorUses() {
+          @Override
+          public Optional<SpoolLimits> spool() {
+            return Optional.of(new SpoolLimits(1 << 20, Duration.ofDays(1_000)));
+          }
+        };
+    return this;
   }
 
   MigratingNode withHistoryBytes(long bytes) {

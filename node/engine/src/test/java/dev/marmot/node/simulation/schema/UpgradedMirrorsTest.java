@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.marmot.node.mirror.MirrorFiles;
 import dev.marmot.raft.file.FileTrees;
+import dev.marmot.sqlite.feed.SpoolSpan;
 import dev.marmot.sqlite.upgrade.MergeUpgrade;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -36,7 +37,7 @@ final class UpgradedMirrorsTest {
   private MergingCluster cluster() throws SQLException {
     MergingCluster cluster =
         new MergingCluster(
-            directory, SCHEMA, new Random(1), node -> node.withMerging("", Set.of()));
+            directory, SCHEMA, new Random(1), node -> node.withMerging("", Set.of()).withFeed());
     Shop.execute(cluster.file(1), "INSERT INTO parent(id) VALUES(3)");
     cluster.rest();
     return cluster;
@@ -153,6 +154,54 @@ final class UpgradedMirrorsTest {
           .isEqualTo(cluster.node(1).store().state().newestOwnSeq());
 
       assertScore(cluster, "1", "0", "7");
+    }
+  }
+
+  @Test
+  void theSeed_continuesTheFeed() throws Exception {
+    try (MergingCluster cluster = cluster()) {
+      MigratingNode seed = cluster.node(1);
+      seed.mirror().maintain(seed.store()::sync);
+      SpoolSpan before = seed.mirror().view().ready().orElseThrow().span();
+      cluster.nodes.forEach(MigratingNode::kill);
+      count(cluster, 1);
+      for (MigratingNode node : cluster.nodes) {
+        upgrade(node, true);
+      }
+      assertScore(cluster, "1", "0", "0");
+      seed.mirror().maintain(seed.store()::sync);
+
+      SpoolSpan after = seed.mirror().view().ready().orElseThrow().span();
+      assertThat(after.oldest()).isEqualTo(before.oldest());
+      assertThat(after.bytes()).isGreaterThan(before.bytes());
+    }
+  }
+
+  /** Node 1, which seeds, has parked a whole row that collides with its unsent one. */
+  @Test
+  void parkedRow_staysAgainstTheLaterOne() throws Exception {
+    try (MergingCluster cluster = cluster()) {
+      Shop.execute(cluster.file(1), "CREATE TABLE user(id INTEGER PRIMARY KEY, email UNIQUE)");
+      cluster.rest();
+      Shop.execute(cluster.file(1), "INSERT INTO user VALUES(1, 'taken')");
+      Shop.execute(cluster.file(2), "INSERT INTO user VALUES(2, 'taken')");
+      cluster.order(2);
+      cluster.node(1).catchUp();
+      cluster.nodes.forEach(MigratingNode::kill);
+      Shop.execute(
+          cluster.file(1),
+          """
+          REPLACE INTO __marmot_parked SELECT tbl, k, 2, image FROM __marmot_hidden;
+          DELETE FROM __marmot_hidden; DELETE FROM __marmot_skipped
+          """);
+      assertThat(Shop.read(cluster.file(1), "SELECT origin FROM __marmot_parked"))
+          .containsExactly(List.of("2"));
+      for (MigratingNode node : cluster.nodes) {
+        upgrade(node, false);
+      }
+      cluster.rest();
+
+      assertThat(cluster.converged(List.of("user"))).containsExactly(List.of("user", "2", "taken"));
     }
   }
 
