@@ -10,7 +10,6 @@ import dev.marmot.sqlite.keys.BlockRule;
 import dev.marmot.sqlite.keys.BlockTable;
 import dev.marmot.sqlite.keys.BlockTable.Counter;
 import dev.marmot.sqlite.keys.KeyLayout;
-import dev.marmot.sqlite.keys.KeyPolicy;
 import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.table.TableSet;
 import java.sql.Connection;
@@ -28,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * or the application writes {@code sqlite_sequence}. The application's inserts need none of this.
  * Confined to the applier thread.
  */
-final class BlockMaintenance implements KeyAllocator {
+final class BlockMaintenance {
   private final Connection connection;
   private final SchemaTracker<TableWriter> tracker;
   private final KeyBlocks blocks;
@@ -50,39 +49,26 @@ final class BlockMaintenance implements KeyAllocator {
   private @Nullable TableSet<TableWriter> tables;
   private List<TableSchema> numbered = List.of();
   private @Nullable BlockTable table;
-  private KeyBlocks.Wanted installed;
+  private Optional<KeyLayout> installed;
   private boolean damaged;
-  private boolean switches;
-
-  /** Whether the switch is committed. A copy has no blocks even then. */
-  private boolean switched;
 
   BlockMaintenance(
       Connection connection,
       SchemaTracker<TableWriter> tracker,
       KeyBlocks blocks,
       LoggedAgain again,
-      SettingsState settings)
-      throws SQLException {
+      SettingsState settings) {
     this.connection = connection;
     this.tracker = tracker;
     this.blocks = blocks;
     this.again = again;
     this.settings = settings;
-    var unused = blocks.areForAll(connection);
     this.installed = blocks.wanted();
   }
 
-  KeyBlocks tables() {
-    return blocks;
-  }
-
-  @Override
-  public void begin() throws SQLException {
+  void begin() throws SQLException {
     used.clear();
     foreign.clear();
-    switched = switched || (switches && KeyPolicy.isForAll(connection));
-    switches = false;
     if (tables != tracker.tables()) {
       Set<String> covered = blocks.tables(connection, tracker.tables().schema());
       tables = tracker.tables();
@@ -99,14 +85,8 @@ final class BlockMaintenance implements KeyAllocator {
     }
   }
 
-  /**
-   * The first row from the blocks of another node switches a cluster that had blocks for declared
-   * AUTOINCREMENT only.
-   */
-  @Override
-  public void ordered(RowImage image, boolean own) {
+  void ordered(RowImage image, boolean own) {
     boolean inserted = image.ownership() != RowImage.KeyOwnership.NONE;
-    switches |= inserted;
     if (image.key().size() != 1 || !(image.key().get(0) instanceof SqliteValue.Int key)) {
       return;
     }
@@ -126,9 +106,7 @@ final class BlockMaintenance implements KeyAllocator {
     }
   }
 
-  @Override
-  public void install(Connection snapshot) throws SQLException {
-    switches |= KeyPolicy.isForAll(snapshot);
+  void install(Connection snapshot) throws SQLException {
     numbered.forEach(it -> used.putIfAbsent(it.name(), 0L));
     if (BlockTable.exists(snapshot)) {
       try (BlockTable theirs = new BlockTable(snapshot)) {
@@ -153,8 +131,7 @@ final class BlockMaintenance implements KeyAllocator {
   }
 
   /** Whether the application has moved a counter. */
-  @Override
-  public boolean isDue() throws SQLException {
+  boolean isDue() throws SQLException {
     if (!tracker.current() || isStale()) {
       return false;
     }
@@ -185,16 +162,12 @@ final class BlockMaintenance implements KeyAllocator {
         || block.isStartValue(all.largestKey(block.table()), counter.largest());
   }
 
-  @Override
-  public void commit(ReplicaState before, ReplicaState after) throws SQLException {
-    if (switches && !blocks.areForAll(connection) && !switched) {
-      KeyPolicy.setForAll(connection);
-      var unused = blocks.areForAll(connection);
-    }
+  void commit(ReplicaState after) throws SQLException {
+
     BlockTable all = table;
     // Rows that follow a change of the layout must not lead this node on under the former one.
     Optional<KeyLayout> layout = blocks.layout(settings.next(), after);
-    boolean changed = !layout.equals(installed.layout());
+    boolean changed = !layout.equals(installed);
     if (all != null && layout.isPresent() && (changed || !used.isEmpty() || !strayed.isEmpty())) {
       Map<String, Counter> counters = all.counters();
       for (TableSchema one : numbered) {

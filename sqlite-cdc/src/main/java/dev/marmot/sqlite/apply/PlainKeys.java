@@ -16,7 +16,7 @@ import java.util.Map;
  * row that was deleted before it arrived here, and a standby takes the primary's sequences.
  * Confined to the applier thread.
  */
-final class PlainKeys implements KeyAllocator {
+final class PlainKeys {
   private final Connection connection;
   private final CountedTables counted;
   private final LoggedAgain again;
@@ -35,15 +35,13 @@ final class PlainKeys implements KeyAllocator {
     this.again = again;
   }
 
-  @Override
-  public void begin() {
+  void begin() {
     deleted.clear();
     sequences.clear();
     rowidsSent = false;
   }
 
-  @Override
-  public void ordered(RowImage image, boolean own) {
+  void ordered(RowImage image, boolean own) {
     if (image.tombstone() && !own) {
       image.rowid().ifPresent(key -> deleted(image.table(), key));
     }
@@ -56,8 +54,7 @@ final class PlainKeys implements KeyAllocator {
     }
   }
 
-  @Override
-  public void install(Connection snapshot) throws SQLException {
+  void install(Connection snapshot) throws SQLException {
     SentRowids.set(connection, SentRowids.areAll(snapshot));
   }
 
@@ -65,12 +62,8 @@ final class PlainKeys implements KeyAllocator {
     deleted.merge(table, key, Math::max);
   }
 
-  @Override
-  public void commit(ReplicaState before, ReplicaState after) throws SQLException {
+  void commit(ReplicaState before, ReplicaState after) throws SQLException {
     boolean oneWriter = after.writers().hasOneWriter();
-    if (oneWriter && !before.writers().hasOneWriter()) {
-      SequenceTable.release(connection);
-    }
     if (oneWriter ? rowidsSent : before.writers().hasOneWriter()) {
       SentRowids.set(connection, oneWriter);
     }

@@ -7,37 +7,24 @@ import dev.marmot.sqlite.bookkeeping.SchemaTracker;
 import dev.marmot.sqlite.db.ApplicationTransactions;
 import dev.marmot.sqlite.db.SqliteError;
 import dev.marmot.sqlite.db.SqliteReplicationException;
-import dev.marmot.sqlite.keys.KeyOwner;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Optional;
 
-/** The {@link KeyAllocator}s of one file. Confined to the applier thread. */
+/** Steers the keys that SQLite chooses in one file. Confined to the applier thread. */
 public final class ReservedKeys {
   private final Connection connection;
   private final PlainKeys plain;
   private final BlockMaintenance blocks;
-  private final List<KeyAllocator> allocators = new ArrayList<>();
 
   ReservedKeys(
       Connection connection,
       SchemaTracker<TableWriter> tracker,
-      Optional<KeyOwner> owner,
-      ReplicaState state,
       LoggedAgain again,
       BlockMaintenance blocks)
       throws SQLException {
     this.connection = connection;
     this.blocks = blocks;
-    CountedTables counted = new CountedTables(connection, tracker);
-    this.plain = new PlainKeys(connection, counted, again);
-    allocators.add(plain);
-    if (owner.isPresent() && !blocks.tables().areForAll(connection)) {
-      allocators.add(new RunKeys(connection, owner.get(), counted, blocks.tables(), state));
-    }
-    allocators.add(blocks);
+    this.plain = new PlainKeys(connection, new CountedTables(connection, tracker), again);
     begin();
   }
 
@@ -52,15 +39,13 @@ public final class ReservedKeys {
   }
 
   void begin() throws SQLException {
-    for (KeyAllocator allocator : allocators) {
-      allocator.begin();
-    }
+    plain.begin();
+    blocks.begin();
   }
 
   void ordered(RowImage image, boolean own) {
-    for (int i = 0; i < allocators.size(); i++) {
-      allocators.get(i).ordered(image, own);
-    }
+    plain.ordered(image, own);
+    blocks.ordered(image, own);
   }
 
   void take(KeyState keys, boolean own) {
@@ -74,25 +59,14 @@ public final class ReservedKeys {
 
   /** The transaction installs a snapshot, which this connection reads. */
   public void install(Connection snapshot) throws SQLException {
-    for (KeyAllocator allocator : allocators) {
-      allocator.install(snapshot);
-    }
-  }
-
-  /** The next keys that are reserved are as many as can be. */
-  public void widen() {
-    allocators.forEach(KeyAllocator::widen);
+    plain.install(snapshot);
+    blocks.install(snapshot);
   }
 
   /** Whether the application is about to choose keys that belong to other nodes. */
   public boolean areDue() {
     try {
-      for (KeyAllocator allocator : allocators) {
-        if (allocator.isDue()) {
-          return true;
-        }
-      }
-      return false;
+      return blocks.isDue();
     } catch (SQLException e) {
       if (SqliteError.isStatementFault(e)) {
         return false; // the application has just dropped a table; the next capture looks at that
@@ -101,25 +75,13 @@ public final class ReservedKeys {
     }
   }
 
-  /**
-   * Whether keys that are due can wait for the end of a transaction that the application has open.
-   */
+  /** Whether keys that are due wait for the end of a transaction that the application has open. */
   public boolean areDeferred() {
-    try {
-      for (KeyAllocator allocator : allocators) {
-        if (allocator.isUrgent()) {
-          return false;
-        }
-      }
-      return ApplicationTransactions.of(connection).anyReading();
-    } catch (SQLException e) {
-      throw SqliteReplicationException.cannot("read the sequences of keys", e);
-    }
+    return ApplicationTransactions.of(connection).anyReading();
   }
 
   void commit(ReplicaState before, ReplicaState after) throws SQLException {
-    for (KeyAllocator allocator : allocators) {
-      allocator.commit(before, after);
-    }
+    plain.commit(before, after);
+    blocks.commit(after);
   }
 }

@@ -125,8 +125,6 @@ public final class WriteSide implements AutoCloseable {
         new ReservedKeys(
             connection,
             tracker,
-            options.keysOf(),
-            memory.state(),
             again,
             new BlockMaintenance(connection, tracker, hooks.blocks(), again, settings));
   }

@@ -251,7 +251,7 @@ public final class BookkeepingMemory {
 
   /**
    * Each DROP and CREATE counts in the version of the schema. The backup API counts once, whatever
-   * it takes away and brings; so does a tool that wipes the schema, but then nothing is there.
+   * it takes away and brings; so does a tool that wipes the schema, but then nothing is there, or only Marmot's own views.
    */
   private static void checkDropped(Connection connection, long missing, long schema)
       throws SQLException {
@@ -260,7 +260,7 @@ public final class BookkeepingMemory {
         Statements.number(
             connection,
             "SELECT count(*) FROM main.sqlite_master WHERE sql IS NOT NULL AND name NOT LIKE"
-                + " 'sqlite_%'");
+                + " 'sqlite_%' AND NOT (type='view' AND name GLOB '__marmot_*')");
     if (missing > changes && there >= changes) {
       throw new FileInDoubtException(
           "the content of the SQLite file was replaced as a whole (as .restore does)");

@@ -13,7 +13,6 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
@@ -31,9 +30,8 @@ import java.util.function.Supplier;
  * @param maxRowBytes rows with more bytes of values are not sent, and never read whole
  * @param keysOf the node whose own keys SQLite is to choose (docs/concepts/keys.md#key-blocks);
  *     empty leaves the choice to SQLite
- * @param keepBoth whether of two rows that were inserted under one INTEGER PRIMARY KEY, which
- *     SQLite chose, the later one gets another (docs/concepts/keys.md#renumbering)
- * @param schema how changes of the schema replicate; empty: they are made on each node by hand
+ * @param schema how changes of the schema replicate; empty for a scratch copy, which no other node
+ *     follows
  * @param historyBytes heap for pending keys and their versions in flight; the rest waits on disk
  * @param leftOut empty, except in the simulation
  */
@@ -47,7 +45,6 @@ public record StoreOptions(
     Optional<Path> staging,
     long maxRowBytes,
     Optional<KeyOwner> keysOf,
-    BooleanSupplier keepBoth,
     Optional<SchemaPace> schema,
     long historyBytes,
     Set<MergeRule> leftOut) {
@@ -82,7 +79,6 @@ public record StoreOptions(
         Optional.empty(),
         DEFAULT_MAX_ROW_BYTES,
         Optional.empty(),
-        () -> false,
         Optional.empty(),
         Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 8),
         Set.of());
@@ -122,11 +118,6 @@ public record StoreOptions(
     return with(next -> next.schema = Optional.of(pace));
   }
 
-  /** The same, and both of two rows that were inserted under one key stay, or not. */
-  public StoreOptions withKeepBoth(boolean both) {
-    return with(next -> next.keepBoth = () -> both);
-  }
-
   /** The same with another size of the conflict log. */
   public StoreOptions withConflictRows(IntSupplier most) {
     return with(next -> next.conflictRows = most);
@@ -134,7 +125,7 @@ public record StoreOptions(
 
   /** Reads schemas as the store has to see them. */
   public SchemaReader schemaReader() {
-    return new SchemaReader(excluded, keepBoth);
+    return new SchemaReader(excluded);
   }
 
   public static StoreOptions defaults(String name) {
@@ -169,12 +160,13 @@ public record StoreOptions(
   public StoreOptions following(Supplier<Optional<ClusterSettings>> settings) {
     Supplier<Optional<SharedOptions>> shared = () -> settings.get().map(ClusterSettings::options);
     return with(
-        next -> {
-          next.conflictRows =
-              () -> shared.get().map(SharedOptions::conflictRows).orElseGet(conflictRows::getAsInt);
-          next.keepBoth =
-              () -> shared.get().map(SharedOptions::keepBoth).orElseGet(keepBoth::getAsBoolean);
-        });
+        next ->
+            next.conflictRows =
+                () ->
+                    shared
+                        .get()
+                        .map(SharedOptions::conflictRows)
+                        .orElseGet(conflictRows::getAsInt));
   }
 
   private StoreOptions with(Consumer<Builder> change) {
@@ -190,7 +182,6 @@ public record StoreOptions(
         next.staging,
         next.maxRowBytes,
         next.keysOf,
-        next.keepBoth,
         next.schema,
         next.historyBytes,
         next.leftOut);
@@ -204,7 +195,6 @@ public record StoreOptions(
     private Optional<Path> staging = staging();
     private long maxRowBytes = maxRowBytes();
     private Optional<KeyOwner> keysOf = keysOf();
-    private BooleanSupplier keepBoth = keepBoth();
     private Optional<SchemaPace> schema = schema();
     private long historyBytes = historyBytes();
     private Set<MergeRule> leftOut = leftOut();

@@ -56,9 +56,6 @@ public enum OwnTable {
   /** Rows of this file that are too large to be sent. */
   HELD_BACK("tbl INTEGER, k BLOB, seq INTEGER, bytes INTEGER, time INTEGER, PRIMARY KEY(tbl, k)"),
 
-  /** What {@code sqlite_sequence} would say if keys were not dealt out to the nodes. */
-  SEQUENCE("tbl TEXT PRIMARY KEY, left_at INTEGER, used INTEGER"),
-
   /** What is known of the file's schema: the numbers of its header then, and all texts. One row. */
   SCHEMA(
       "id INTEGER PRIMARY KEY, cookie INTEGER, user_version INTEGER, application_id INTEGER,"

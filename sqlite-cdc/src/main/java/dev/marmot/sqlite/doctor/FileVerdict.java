@@ -15,18 +15,14 @@ import java.util.stream.Collectors;
  * to set. Immutable.
  *
  * @param singleWriter whether nodes that merely insert at the same time can lose data
- * @param options recommended options of {@code marmot run}
  */
-public record FileVerdict(boolean singleWriter, List<String> options, List<String> lines) {
+public record FileVerdict(boolean singleWriter, List<String> lines) {
   static final int MOST_LINES = 10;
-  static final String KEY_BLOCKS = "--key-blocks all";
   private static final int MOST_NAMES = 4;
   private static final String SEVERAL = "Writers: several nodes";
 
   private static final Map<Topic, String> LOSSES =
       Map.of(
-          Topic.COLLIDING_KEY,
-          "concurrent inserts get the same INTEGER PRIMARY KEY and a row is lost",
           Topic.DOCUMENTS,
           "concurrent inserts get the same rowid unless the application gives distinct ones; a row is lost",
           Topic.NUMBERED,
@@ -35,7 +31,6 @@ public record FileVerdict(boolean singleWriter, List<String> options, List<Strin
           "concurrent writes can falsify counts that a trigger keeps");
 
   public FileVerdict {
-    options = List.copyOf(options);
     lines = List.copyOf(lines);
   }
 
@@ -63,12 +58,7 @@ public record FileVerdict(boolean singleWriter, List<String> options, List<Strin
   public static FileVerdict of(String file, Report report, boolean onePrimary) {
     List<Finding> losses =
         report.findings().stream().filter(f -> LOSSES.containsKey(f.topic())).toList();
-    List<String> options =
-        onePrimary
-                || (about(report, Topic.AUTOINCREMENT).isEmpty()
-                    && about(report, Topic.COLLIDING_KEY).isEmpty())
-            ? List.of()
-            : List.of(KEY_BLOCKS);
+
     List<Line> lines = new ArrayList<>();
     lines.add(essential(headline(file, report)));
     List<FindingGroup> groups = FindingGroup.of(report.findings());
@@ -96,20 +86,21 @@ public record FileVerdict(boolean singleWriter, List<String> options, List<Strin
         String text = "Possible caches, for `marmot policy add disposable TABLE`: %s.";
         lines.add(new Line(Rank.OPTION, text.formatted(names(caches)), 0));
       }
-      lines.addAll(settings(options));
+      lines.add(
+          essential(
+              "Set in the application: a busy timeout of 5 s, BEGIN IMMEDIATE for writes, and no journal mode but WAL."));
     }
     groups.stream()
         .filter(group -> group.level() == Level.WARNING && !LOSSES.containsKey(group.topic()))
         .filter(group -> !onePrimary || group.topic() != Topic.CHOSEN_KEY)
         .forEach(group -> lines.add(warning(group)));
-    return new FileVerdict(!losses.isEmpty(), options, fit(lines));
+    return new FileVerdict(!losses.isEmpty(), fit(lines));
   }
 
   /** The same for an application that needs one writer, although no insert would be lost. */
   public FileVerdict advisingPrimary(String reason) {
     return new FileVerdict(
         singleWriter,
-        options,
         lines.stream()
             .map(
                 line ->
@@ -163,20 +154,6 @@ public record FileVerdict(boolean singleWriter, List<String> options, List<Strin
       List<Finding> found = about(report, topic);
       lines.add(new Line(Rank.LOSS, "  " + names(found) + ": " + LOSSES.get(topic), found.size()));
     }
-    return lines;
-  }
-
-  private static List<Line> settings(List<String> options) {
-    List<Line> lines = new ArrayList<>();
-    if (!options.isEmpty()) {
-      String text =
-          "Set on one node once all are upgraded: %s, so that concurrent inserts keep their keys.";
-      lines.add(new Line(Rank.OPTION, text.formatted(String.join(" ", options)), 0));
-    }
-    lines.add(
-        essential(
-            "Set in the application: a busy timeout of 5 s, BEGIN IMMEDIATE for writes, and no"
-                + " journal mode but WAL."));
     return lines;
   }
 

@@ -37,8 +37,6 @@ public record Report(Map<String, String> facts, List<String> replicated, List<Fi
   public enum Topic {
     /** A UNIQUE value that the application counts up. */
     NUMBERED,
-    /** A key that SQLite counts up on each node alike. */
-    COLLIDING_KEY,
     /** A full-text or R-Tree table, whose rowids may be counted up in the same way. */
     DOCUMENTS,
     /** A trigger that counts. */
@@ -54,7 +52,6 @@ public record Report(Map<String, String> facts, List<String> replicated, List<Fi
     /** A stored value that depends on the SQLite version. */
     VERSION,
     UNIQUE,
-    AUTOINCREMENT,
     OTHER
   }
 

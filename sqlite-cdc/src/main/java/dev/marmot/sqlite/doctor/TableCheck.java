@@ -2,15 +2,12 @@ package dev.marmot.sqlite.doctor;
 
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.db.DatabaseFile;
-import dev.marmot.sqlite.db.OwnTable;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.doctor.Report.Topic;
-import dev.marmot.sqlite.keys.KeyChecks;
-import dev.marmot.sqlite.keys.KeyPolicy;
-import dev.marmot.sqlite.schema.Autoincrement;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.DeclaredColumns;
 import dev.marmot.sqlite.schema.ForeignKey;
+import dev.marmot.sqlite.schema.KeyChecks;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.schema.TableSchema.KeyColumn;
@@ -25,7 +22,6 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -58,13 +54,12 @@ final class TableCheck {
     CounterCheck counters = CounterCheck.of(connection, findings);
     DuplicateCheck duplicates =
         new DuplicateCheck(counters.policy(), schema, ForeignKey.all(connection), findings);
-    Map<String, String> checked = KeyChecks.texts(connection);
-    Set<String> autoincrement = Set.copyOf(Autoincrement.tables(connection));
+    Set<String> bounded = KeyChecks.bounded(connection, schema.tables());
     for (TableSchema table :
         schema.tables().values().stream()
             .sorted(Comparator.comparing(TableSchema::name))
             .toList()) {
-      key(table, autoincrement, checked);
+      key(table, bounded);
       DeclaredColumns declared = DeclaredColumns.read(connection, table.name());
       unique(table, declared);
       duplicates.run(table);
@@ -103,8 +98,7 @@ final class TableCheck {
     }
   }
 
-  private void key(TableSchema table, Set<String> autoincrement, Map<String, String> checked)
-      throws SQLException {
+  private void key(TableSchema table, Set<String> bounded) throws SQLException {
     String subject = "table " + table.name();
     if (table.keyKind() == KeyKind.ROWID) {
       findings.note(
@@ -114,14 +108,13 @@ final class TableCheck {
               + " adds an empty index, which `sqlite-utils transform` asks you to drop first, and"
               + " with which SQLite opens no blob of the table for writing",
           "do not store its rowids, or declare a key; see docs/concepts/keys.md");
-    } else if (table.keyKind() == KeyKind.ROWID_ALIAS
-        && KeyChecks.boundKey(connection, table, checked.getOrDefault(table.name(), ""))) {
+    } else if (bounded.contains(table.name())) {
       findings.note(
           subject,
           "a CHECK bounds its key, so it has no key blocks: rows that nodes insert at the same time get the same key, and one goes to the conflict log",
           "unless it has a single row, insert on one node only" + KEYS);
     } else if (table.keyKind() == KeyKind.ROWID_ALIAS && countsUp(table)) {
-      countedKey(subject, autoincrement.contains(table.name()));
+      countedKey(subject);
     } else if (isReferenced(table)) {
       findings.warning(
           Topic.CHOSEN_KEY,
@@ -146,27 +139,12 @@ final class TableCheck {
         .anyMatch(it -> it.parent().equals(Sql.fold(table.name())));
   }
 
-  private void countedKey(String subject, boolean declared) throws SQLException {
-    String advice = "upgrade all nodes, then start one with " + FileVerdict.KEY_BLOCKS + KEYS;
-    if (!OwnTable.STATE.exists(connection) || KeyPolicy.isForAll(connection)) {
-      findings.note(
-          subject,
-          "with several writers its keys come from separate blocks on each node: they have gaps, are not in the order of commits, and do not start at 1 again when the table is emptied. Rows can be renumbered if one statement inserts more than 1,000 (4 from the key 1,000,000,000 on), or after a rebuild or a rename that Marmot has not seen yet",
-          "read keys with RETURNING, sort by a timestamp and migrate while Marmot runs; with 64-bit keys, set --key-reserve 1000"
-              + KEYS);
-    } else if (declared) {
-      findings.note(
-          Topic.AUTOINCREMENT,
-          subject,
-          "its AUTOINCREMENT keys can collide while Marmot is stopped",
-          advice);
-    } else {
-      findings.warning(
-          Topic.COLLIDING_KEY,
-          subject,
-          "its INTEGER PRIMARY KEY is chosen as the largest plus one: nodes that insert at the same time choose the same key, and one of the two rows goes to the conflict log",
-          advice);
-    }
+  private void countedKey(String subject) {
+    findings.note(
+        subject,
+        "with several writers its keys come from separate blocks on each node: they have gaps, are not in the order of commits, and do not start at 1 again when the table is emptied. Rows can be renumbered if one statement inserts more than 1,000 (4 from the key 1,000,000,000 on), or after a rebuild or a rename that Marmot has not seen yet",
+        "read keys with RETURNING, sort by a timestamp and migrate while Marmot runs; with 64-bit keys, set --key-reserve 1000"
+            + KEYS);
   }
 
   /**

@@ -1,6 +1,5 @@
 package dev.marmot.sqlite.hooks;
 
-import dev.marmot.sqlite.db.OwnTable;
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.keys.Block;
@@ -32,9 +31,6 @@ final class BlockPlacement {
   private final Map<String, Counter> counters;
   private final Set<Long> placed = new HashSet<>();
 
-  /** Whether the file had the blocks of format 2, which other nodes may still use. */
-  private final boolean switching;
-
   BlockPlacement(Connection connection, BlockTable blocks, KeyLayout layout, boolean begun)
       throws SQLException {
     this.begun = begun;
@@ -43,9 +39,6 @@ final class BlockPlacement {
     this.layout = layout;
     this.former = blocks.all();
     this.counters = blocks.counters();
-    this.switching =
-        OwnTable.SEQUENCE.exists(connection)
-            && Statements.number(connection, "SELECT count(*) FROM main.__marmot_sequence") > 0;
   }
 
   /**
@@ -90,10 +83,7 @@ final class BlockPlacement {
               ? Block.ofSeeds(table.id(), table.name(), layout, used)
               : layout.above(table.id(), table.name(), 0, used);
       case REPLICATION -> Block.aboveSeeds(table.id(), table.name(), layout, used);
-      case FIRST_START ->
-          switching && counters.containsKey(table.name())
-              ? layout.wellAbove(table.id(), table.name(), used)
-              : layout.above(table.id(), table.name(), 0, used);
+      case FIRST_START -> layout.above(table.id(), table.name(), 0, used);
     };
   }
 
@@ -134,9 +124,6 @@ final class BlockPlacement {
       if (!placed.contains(block.number())) {
         blocks.remove(block);
       }
-    }
-    if (switching) {
-      Statements.execute(connection, "DELETE FROM main.__marmot_sequence");
     }
   }
 }

@@ -5,7 +5,6 @@ import dev.marmot.sqlite.db.DatabaseFileException;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.keys.AddedAutoincrement;
 import dev.marmot.sqlite.keys.BlockTable;
-import dev.marmot.sqlite.keys.SequenceTable;
 import dev.marmot.sqlite.schema.Sql;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -87,7 +86,6 @@ public final class Cleanup {
   }
 
   private static int removeAll(Connection connection) throws SQLException {
-    SequenceTable.putBack(connection);
     boolean hadBlocks = BlockTable.exists(connection);
     KeyBlocks.remove(connection);
     List<String> drops = new ArrayList<>();

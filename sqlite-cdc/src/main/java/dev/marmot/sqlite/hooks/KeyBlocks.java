@@ -7,11 +7,10 @@ import dev.marmot.sqlite.keys.Block;
 import dev.marmot.sqlite.keys.BlockRule;
 import dev.marmot.sqlite.keys.BlockTable;
 import dev.marmot.sqlite.keys.BlockTable.Counter;
-import dev.marmot.sqlite.keys.KeyChecks;
 import dev.marmot.sqlite.keys.KeyLayout;
 import dev.marmot.sqlite.keys.KeyOwner;
-import dev.marmot.sqlite.keys.KeyPolicy;
 import dev.marmot.sqlite.schema.DatabaseSchema;
+import dev.marmot.sqlite.schema.KeyChecks;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.schema.TableSchema.KeyKind;
@@ -40,11 +39,7 @@ public final class KeyBlocks {
   private final Optional<KeyOwner> owner;
   private final @Nullable Supplier<ReplicaState> state;
   private final Supplier<Optional<ClusterSettings>> settings;
-  private volatile boolean forAll;
   private volatile long spreadUntilNanos = System.nanoTime();
-
-  /** What decides about the triggers and blocks of all tables. */
-  public record Wanted(Optional<KeyLayout> layout, Optional<Boolean> keepBoth) {}
 
   /** Why tables lack their triggers. */
   public enum Cause {
@@ -68,21 +63,9 @@ public final class KeyBlocks {
     this.state = state;
   }
 
-  /**
-   * Whether the {@link KeyPolicy} is for all tables; remembered, since an application may empty
-   * Marmot's tables.
-   */
-  public boolean areForAll(Connection connection) throws SQLException {
-    if (!forAll && state != null && KeyPolicy.isForAll(connection)) {
-      forAll = true;
-    }
-    return forAll;
-  }
-
   /** Empty if no table is to have blocks under these settings and in this state. */
   public Optional<KeyLayout> layout(Optional<ClusterSettings> under, ReplicaState now) {
     return owner
-        .filter(it -> forAll)
         .flatMap(it -> KeyLayout.of(it, under, now))
         .map(it -> System.nanoTime() - spreadUntilNanos < 0 ? it.spread() : it);
   }
@@ -92,16 +75,18 @@ public final class KeyBlocks {
     spreadUntilNanos = System.nanoTime() + time.toNanos();
   }
 
-  /** As of the last commit. */
-  public Wanted wanted() {
-    Optional<ClusterSettings> present = settings.get();
-    return new Wanted(
-        state == null ? Optional.empty() : layout(present, state.get()),
-        present.map(it -> it.options().keepBoth()));
+  /** The layout as of the last commit. */
+  public Optional<KeyLayout> wanted() {
+    return state == null ? Optional.empty() : layout(settings.get(), state.get());
   }
 
-  private Optional<KeyLayout> layout(Connection connection) throws SQLException {
-    return areForAll(connection) ? wanted().layout() : Optional.empty();
+  /**
+   * Whether the file needs the table of blocks. Without it, no row with an INTEGER PRIMARY KEY is
+   * renumbered, so it is there even if the operator has left all tables out.
+   */
+  private boolean needsTable(DatabaseSchema schema) {
+    return wanted().isPresent()
+        && schema.tables().values().stream().anyMatch(it -> it.keyKind() == KeyKind.ROWID_ALIAS);
   }
 
   /**
@@ -111,17 +96,17 @@ public final class KeyBlocks {
    */
   public Set<String> tables(Connection connection, DatabaseSchema schema) throws SQLException {
     Set<String> tables = new HashSet<>();
-    Optional<KeyLayout> layout = layout(connection);
+    Optional<KeyLayout> layout = wanted();
     if (layout.isEmpty()) {
       return tables;
     }
-    Map<String, String> checked = KeyChecks.texts(connection);
+    Set<String> bounded = KeyChecks.bounded(connection, schema.tables());
     for (TableSchema table : schema.tables().values()) {
       if (table.keyKind() == KeyKind.ROWID_ALIAS
           && !layout.get().except().match(table.name())
           && table.references().stream()
               .noneMatch(it -> it.column().equals(table.key().get(0).name()))
-          && !KeyChecks.boundKey(connection, table, checked.getOrDefault(table.name(), ""))
+          && !bounded.contains(table.name())
           && Statements.number(connection, "SELECT max(rowid) FROM main." + Sql.quote(table.name()))
               < Long.MAX_VALUE) {
         tables.add(table.name());
@@ -139,10 +124,13 @@ public final class KeyBlocks {
     if (!AddedAutoincrement.due(connection, tables).isEmpty()) {
       return false;
     }
-    if (tables.isEmpty() || !BlockSql.isComplete(connection)) {
-      return tables.isEmpty() && !BlockTable.exists(connection);
+    if (!needsTable(schema)) {
+      return !BlockTable.exists(connection);
     }
-    Optional<KeyLayout> layout = layout(connection);
+    if (!BlockSql.isComplete(connection)) {
+      return false;
+    }
+    Optional<KeyLayout> layout = wanted();
     try (BlockTable table = new BlockTable(connection)) {
       Collection<Block> blocks = table.all().values();
       return blocks.size() == tables.size()
@@ -160,12 +148,11 @@ public final class KeyBlocks {
     if (state == null) {
       return;
     }
-    Set<String> tables = tables(connection, schema);
-    if (tables.isEmpty()) {
-      remove(connection);
-    } else {
+    if (needsTable(schema)) {
       BlockSql.create(connection);
-      AddedAutoincrement.set(connection, tables);
+      AddedAutoincrement.set(connection, tables(connection, schema));
+    } else {
+      remove(connection);
     }
   }
 
@@ -198,16 +185,16 @@ public final class KeyBlocks {
    */
   void place(Connection connection, DatabaseSchema before, DatabaseSchema schema, Cause cause)
       throws SQLException {
-    Set<String> tables = tables(connection, schema);
-    if (tables.isEmpty()) {
+    if (!needsTable(schema)) {
       return;
     }
+    Set<String> tables = tables(connection, schema);
     try (BlockTable blocks = new BlockTable(connection)) {
       BlockPlacement placement =
           new BlockPlacement(
               connection,
               blocks,
-              layout(connection).orElseThrow(),
+              wanted().orElseThrow(),
               Objects.requireNonNull(state).get().position() >= 0);
       for (String name : new TreeSet<>(tables)) {
         boolean created = before.table(name).orElseThrow().id() == 0;

@@ -3,6 +3,7 @@ package dev.marmot.sqlite.keys;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.schema.TablePatterns;
 import dev.marmot.sqlite.settings.ClusterSettings;
+import dev.marmot.sqlite.settings.SharedOptions;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Optional;
@@ -31,44 +32,31 @@ public record KeyLayout(BlockRule low, BlockRule high, TablePatterns except) {
 
   private static final int MARGIN_PERIODS = 100;
 
-  /** In format 3, members with numbers up to this have the place of their number. */
-  private static final int MOST_NUMBERED = 16;
-
   /** Empty when the node needs no blocks: it is alone, or one node writes. */
   public static Optional<KeyLayout> of(
       KeyOwner owner, Optional<ClusterSettings> settings, ReplicaState state) {
     NavigableSet<Integer> members =
         new TreeSet<>(settings.map(ClusterSettings::founders).orElse(owner.founders()));
     members.addAll(state.minEpoch().keySet());
-    members.removeIf(it -> settings.isPresent() && state.minEpochOf(it) == ReplicaState.REMOVED);
+    members.removeIf(it -> state.minEpochOf(it) == ReplicaState.REMOVED);
     members.add(owner.node());
     if (members.size() == 1 || !owner.reservesIn(state.writers())) {
       return Optional.empty();
     }
-    if (settings.isEmpty()) {
-      return Optional.of(ofFormatThree(owner, members));
-    }
+
     Place place =
         new Place(
             members.size(),
             members.headSet(owner.node()).size(),
             (1L << Integer.SIZE) + List.copyOf(members).hashCode());
-    OptionalInt reserve = settings.get().options().keyReserve();
+    SharedOptions options = settings.map(ClusterSettings::options).orElse(owner.options());
+    OptionalInt reserve = options.keyReserve();
     BlockRule large = place.skipping(reserve.orElse(DEFAULT_RESERVE));
     return Optional.of(
         new KeyLayout(
             large,
             reserve.isPresent() ? large : place.tight(KeyOwner.LEAST_RESERVE),
-            settings.get().options().noKeyBlocks()));
-  }
-
-  private static KeyLayout ofFormatThree(KeyOwner owner, NavigableSet<Integer> members) {
-    Place place =
-        members.last() <= MOST_NUMBERED
-            ? new Place(members.last(), owner.node() - 1, 0)
-            : new Place(members.size(), members.headSet(owner.node()).size(), 0);
-    BlockRule rule = place.tight(owner.reserve());
-    return new KeyLayout(rule, rule, owner.except());
+            options.noKeyBlocks()));
   }
 
   private record Place(int places, int place, long members) {
@@ -105,11 +93,6 @@ public record KeyLayout(BlockRule low, BlockRule high, TablePatterns except) {
     return Math.max(floor, used) < SMALL_FROM || low.equals(high)
         ? Block.above(number, table, low, floor, used)
         : Block.above(number, table, high, Math.max(floor, SMALL_FROM + SHRINK_MARGIN), used);
-  }
-
-  /** The same, with room for the keys that other nodes may still take without a block. */
-  public Block wellAbove(long number, String table, long used) {
-    return above(number, table, Math.min(used, BlockRule.LAST) + MARGIN, used);
   }
 
   /** The same block, or one of this layout that no node under the block's own rule reaches. */

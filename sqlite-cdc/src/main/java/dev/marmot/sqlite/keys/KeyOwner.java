@@ -1,7 +1,7 @@
 package dev.marmot.sqlite.keys;
 
 import dev.marmot.sqlite.WriterTerm;
-import dev.marmot.sqlite.schema.TablePatterns;
+import dev.marmot.sqlite.settings.SharedOptions;
 import java.util.Set;
 
 /**
@@ -10,27 +10,20 @@ import java.util.Set;
  * @param node its number
  * @param founders the members that the cluster begins with: they take keys before the order log
  *     knows them
- * @param reserve how many keys it always has left in each table: so many rows fit into one
- *     statement
  * @param awaitsPrimary the first term is going to have a single writer
- * @param except tables whose keys are left to SQLite
+ * @param options the node's own, which apply until the file has the cluster's settings
  */
 public record KeyOwner(
-    int node, Set<Integer> founders, int reserve, boolean awaitsPrimary, TablePatterns except) {
+    int node, Set<Integer> founders, boolean awaitsPrimary, SharedOptions options) {
   /** The reserve with which keys stay smallest. */
-  public static final int LEAST_RESERVE = KeyRuns.SHORTEST / 2;
+  public static final int LEAST_RESERVE = 4;
 
   /** The largest one that there can be. */
-  public static final int MOST_RESERVE = KeyRuns.LONGEST / 2;
+  public static final int MOST_RESERVE = 2_048;
 
-  /** One with the least reserve. */
+  /** Of a cluster that begins with several writers and default options. */
   public KeyOwner(int node, Set<Integer> founders) {
-    this(node, founders, LEAST_RESERVE);
-  }
-
-  /** Of a cluster that begins with several writers. */
-  public KeyOwner(int node, Set<Integer> founders, int reserve) {
-    this(node, founders, reserve, false, TablePatterns.NONE);
+    this(node, founders, false, SharedOptions.DEFAULT);
   }
 
   public KeyOwner {

@@ -2,8 +2,8 @@
  * Keys that SQLite chooses, dealt out so that nodes which insert at the same time choose different
  * ones.
  *
- * <p>Main types: {@link dev.marmot.sqlite.keys.KeyRuns}, a pure rule that says whose a key is, and
- * {@link dev.marmot.sqlite.keys.KeyReservation}, which moves {@code sqlite_sequence} accordingly.
+ * <p>Main types: {@link dev.marmot.sqlite.keys.KeyLayout}, a pure rule that says whose a key is,
+ * and {@link dev.marmot.sqlite.keys.BlockTable}, which moves {@code sqlite_sequence} accordingly.
  * Confined to the thread of its connection.
  */
 @NullMarked

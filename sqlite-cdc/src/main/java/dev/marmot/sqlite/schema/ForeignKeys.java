@@ -66,25 +66,28 @@ public final class ForeignKeys {
    *
    * @param tables that replicate, by name
    * @param sequences tables with AUTOINCREMENT
-   * @param keepBoth whether keys of the other tables change
-   * @param blocks whether the file has key blocks
+   * @param bounded tables whose key a CHECK bounds, so that it has no room to move
+   * @param blocks whether the file is set up for key blocks, as it is while several nodes choose
+   *     keys
    */
   void link(
-      Map<String, TableSchema> tables, Set<String> sequences, boolean keepBoth, boolean blocks) {
+      Map<String, TableSchema> tables, Set<String> sequences, Set<String> bounded, boolean blocks) {
     Map<Column, String> keys = new HashMap<>();
     for (TableSchema table : tables.values()) {
       if (table.keyKind() == KeyKind.ROWID_ALIAS) {
         keys.put(Column.of(table.name(), table.key().get(0).name()), table.name());
       }
     }
-    Set<Column> fixed = keepBoth ? fixed(tables) : Set.of();
+    Set<Column> fixed = blocks ? fixed(tables) : Set.of();
     Map<String, TableSchema.Numbering> numbering = new HashMap<>();
     keys.forEach(
         (column, table) -> {
+          if (!blocks || bounded.contains(table)) {
+            return;
+          }
           if (sequences.contains(table)) {
-            numbering.put(
-                table, blocks ? TableSchema.Numbering.BLOCKS : TableSchema.Numbering.FIXED);
-          } else if (keepBoth && !fixed.contains(column)) {
+            numbering.put(table, TableSchema.Numbering.BLOCKS);
+          } else if (!fixed.contains(column) && !parents.containsKey(column)) {
             numbering.put(table, TableSchema.Numbering.MOVABLE);
           }
         });
@@ -95,8 +98,8 @@ public final class ForeignKeys {
   }
 
   /**
-   * What is held where nodes of format 2 cannot follow: in a table that does not replicate, in a
-   * column that converts it, or in the key of a row, under which other nodes may have another one.
+   * What is held where a new key cannot follow: in a table that does not replicate, in a column
+   * that converts it, or in the key of a row, under which other nodes may have another one.
    */
   private Set<Column> fixed(Map<String, TableSchema> tables) {
     Set<Column> follow = new HashSet<>();

@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 
 /**
@@ -34,7 +33,6 @@ public final class SchemaReader {
   private static final Set<List<Catalog.Entry>> INDEPENDENT = ConcurrentHashMap.newKeySet();
 
   private final TablePatterns excluded;
-  private final BooleanSupplier keepBoth;
   private final Map<String, Known> known = new ConcurrentHashMap<>();
 
   public SchemaReader() {
@@ -47,18 +45,7 @@ public final class SchemaReader {
    * @param excluded ordinary and virtual ones
    */
   public SchemaReader(TablePatterns excluded) {
-    this(excluded, () -> false);
-  }
-
-  /**
-   * The same, and says which tables keep both of two rows that were inserted under one key.
-   *
-   * @param keepBoth whether those with an INTEGER PRIMARY KEY do
-   *     (docs/concepts/keys.md#renumbering)
-   */
-  public SchemaReader(TablePatterns excluded, BooleanSupplier keepBoth) {
     this.excluded = excluded;
-    this.keepBoth = keepBoth;
   }
 
   /** Reads the schema as of one moment. */
@@ -103,7 +90,7 @@ public final class SchemaReader {
         .link(
             tables,
             Set.copyOf(Autoincrement.tables(connection)),
-            keepBoth.getAsBoolean(),
+            catalog.hasKeyBlocks() ? KeyChecks.bounded(connection, tables) : Set.of(),
             catalog.hasKeyBlocks());
     Map<String, TableSchema> documents = documents(connection, catalog, maintained, refused);
     known.keySet().retainAll(new HashSet<>(catalog.userTables()));

@@ -15,19 +15,15 @@ import java.util.stream.Stream;
  * @param keyReserve rows that one statement can insert within a key block; empty for blocks that
  *     shrink when keys are large
  * @param noKeyBlocks tables whose keys are left to SQLite
- * @param keepBoth whether a collision in a table without blocks renumbers the later row
  * @param conflictRows capacity of the conflict log
  */
-public record SharedOptions(
-    OptionalInt keyReserve, TablePatterns noKeyBlocks, boolean keepBoth, int conflictRows) {
+public record SharedOptions(OptionalInt keyReserve, TablePatterns noKeyBlocks, int conflictRows) {
   public static final SharedOptions DEFAULT =
-      new SharedOptions(OptionalInt.empty(), TablePatterns.NONE, false, 100_000);
+      new SharedOptions(OptionalInt.empty(), TablePatterns.NONE, 100_000);
 
   private static final String RESERVE = "key-reserve";
   private static final String NO_BLOCKS = "no-key-blocks";
-  private static final String TWICE = "inserted-twice";
   private static final String CONFLICTS = "max-conflicts";
-  private static final String KEEP_BOTH = "keep-both";
 
   /** As the command line has them, by option; empty for one that is not set. */
   public SortedMap<String, String> byOption() {
@@ -37,8 +33,6 @@ public record SharedOptions(
             keyReserve.isPresent() ? Integer.toString(keyReserve.getAsInt()) : "",
             NO_BLOCKS,
             noKeyBlocks.toString(),
-            TWICE,
-            keepBoth ? KEEP_BOTH : "keep-last",
             CONFLICTS,
             Integer.toString(conflictRows)));
   }
@@ -59,7 +53,6 @@ public record SharedOptions(
     return new SharedOptions(
         reserve.isEmpty() ? OptionalInt.empty() : OptionalInt.of(Integer.parseInt(reserve)),
         TablePatterns.of(patterns),
-        KEEP_BOTH.equals(all.get(TWICE)),
         Integer.parseInt(all.getOrDefault(CONFLICTS, "")));
   }
 

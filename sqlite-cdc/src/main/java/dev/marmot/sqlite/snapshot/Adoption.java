@@ -15,7 +15,6 @@ import dev.marmot.sqlite.db.SqliteReplicationException;
 import dev.marmot.sqlite.db.Statements;
 import dev.marmot.sqlite.db.WalSync;
 import dev.marmot.sqlite.document.HashTable;
-import dev.marmot.sqlite.keys.KeyPolicy;
 import dev.marmot.sqlite.keys.SentRowids;
 import dev.marmot.sqlite.patch.MergePolicy;
 import dev.marmot.sqlite.schema.SchemaReader;
@@ -46,10 +45,9 @@ public final class Adoption {
 
   /** Deletes what a node has kept in its file and concerns no other. */
   static final String FORGET_NODE =
-      "DELETE FROM main.__marmot_meta WHERE key NOT IN ('cluster','%s','%s','%s','%s','%s','%s','%s')"
+      "DELETE FROM main.__marmot_meta WHERE key NOT IN ('cluster','%s','%s','%s','%s','%s','%s')"
           .formatted(
               VersionPolicy.POLICY,
-              KeyPolicy.KEY,
               StoredTerm.KEY,
               MergePolicy.KEY,
               MergePhase.KEY,

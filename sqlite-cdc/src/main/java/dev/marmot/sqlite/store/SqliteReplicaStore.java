@@ -457,11 +457,6 @@ public final class SqliteReplicaStore implements ReplicaStore {
   }
 
   @Override
-  public void widenKeys() {
-    sides().write().keys().widen();
-  }
-
-  @Override
   public OptionalLong heldSchema() {
     return sides().heldSchema();
   }

@@ -84,6 +84,7 @@ public final class FileUpgrade {
   public static void convert(Connection connection) throws SQLException {
     Bookkeeping.create(connection, new SecureRandom());
     OlderTexts.rewrite(connection);
+    FormerKeyRuns.end(connection);
     OlderConflictKeys.rewrite(connection);
     FormatFiveSpool.convert(connection);
   }

@@ -12,7 +12,6 @@ import dev.marmot.sqlite.doctor.Report.Finding;
 import dev.marmot.sqlite.doctor.Report.Level;
 import dev.marmot.sqlite.hooks.Cleanup;
 import dev.marmot.sqlite.keys.KeyOwner;
-import dev.marmot.sqlite.keys.KeyPolicy;
 import dev.marmot.sqlite.schema.TablePatterns;
 import dev.marmot.sqlite.store.SqliteReplicaStore;
 import java.io.IOException;
@@ -145,23 +144,14 @@ class DoctorTest {
   }
 
   @Test
-  void integerPrimaryKey_needsTheSwitch_onlyInAnUpgradedCluster() throws SQLException {
+  void integerPrimaryKey_isOnlyANote() throws SQLException {
     Path file = file("CREATE TABLE a(id INTEGER PRIMARY KEY)");
     assertThat(whats(examine(file), Level.WARNING)).isEmpty();
 
     StoreOptions options = StoreOptions.defaults("n1").withKeysOf(new KeyOwner(1, Set.of(1, 2)));
     SqliteReplicaStore.open(file, options).close();
-    assertThat(whats(examine(file), Level.WARNING))
-        .singleElement()
-        .asString()
-        .startsWith("table a: its INTEGER PRIMARY KEY is chosen");
-    assertThat(FileVerdict.of("app.db", examine(file)).options())
-        .containsExactly("--key-blocks all");
 
-    KeyPolicy.setForAll(file);
-    SqliteReplicaStore.open(file, options).close();
     assertThat(examine(file).findings()).allMatch(finding -> finding.level() == Level.NOTE);
-    assertThat(FileVerdict.of("app.db", examine(file)).options()).isEmpty();
   }
 
   @Test

@@ -42,7 +42,6 @@ class FileVerdictTest {
     FileVerdict verdict = verdict("CREATE TABLE t(k TEXT PRIMARY KEY, phone_number INT UNIQUE)");
 
     assertThat(verdict.singleWriter()).isFalse();
-    assertThat(verdict.options()).isEmpty();
     assertThat(verdict.lines())
         .startsWith(
             "app.db: can be replicated (1 table replicates)",
@@ -118,8 +117,7 @@ class FileVerdictTest {
   void findingsOfOneKind_areGrouped() throws SQLException {
     Report report =
         report(
-            many("CREATE TABLE t%d(id INTEGER PRIMARY KEY)")
-                + ";CREATE TABLE __marmot_state(position); INSERT INTO __marmot_state VALUES(1); CREATE TABLE __marmot_meta(key, value); CREATE TABLE __marmot_change_log(seq)");
+            many("CREATE VIRTUAL TABLE t%d USING fts5(a)"));
 
     assertThat(FileVerdict.of("app.db", report).lines().get(2))
         .startsWith("  tables t10, t11, t12, t13 and 26 more: concurrent inserts get the same");
@@ -127,7 +125,7 @@ class FileVerdictTest {
         .singleElement()
         .asString()
         .startsWith("tables t10, t11, ")
-        .contains("t38, t39: its INTEGER PRIMARY KEY");
+        .contains("t38, t39: its rows replicate by rowid");
   }
 
   @Test

@@ -176,19 +176,6 @@ class HooksTest {
   }
 
   @Test
-  void install_withTheOtherInsertedTwice_logsNoRowsAgain() throws SQLException {
-    String schema = "CREATE TABLE t(a INTEGER PRIMARY KEY, b); INSERT INTO t VALUES(1,1);";
-    try (TestFile test = TestFile.hooked(directory.resolve("a.db"), schema)) {
-      for (boolean keepBoth : new boolean[] {true, false}) {
-        Hooks other = new Hooks(new SchemaReader(TablePatterns.NONE, () -> keepBoth));
-        Hooks.Installed installed = other.install(test.connection, true, 0);
-        assertThat(installed.hooked()).containsExactly("t");
-        assertThat(installed.loggedRows()).isZero();
-      }
-    }
-  }
-
-  @Test
   void install_excludedAndRefusedTablesLoseTheirHooks() throws SQLException {
     try (TestFile test = TestFile.hooked(path(), "CREATE TABLE t(a); CREATE TABLE u(a)")) {
       Hooks excluding = new Hooks(new SchemaReader(TablePatterns.of(List.of("T*"))));

@@ -19,11 +19,12 @@ class ForeignKeysTest {
   private static Map<String, TableSchema> read(String... statements) throws SQLException {
     try (Connection connection = DriverManager.getConnection("jdbc:sqlite::memory:");
         Statement statement = connection.createStatement()) {
-      for (String sql : statements) {
+      statement.execute("CREATE TABLE " + Sql.KEY_BLOCKS + "(x)"); // several nodes choose keys
+for (String sql : statements) {
         statement.execute(sql);
       }
       TablePatterns excluded = TablePatterns.of(List.of("local_*"));
-      return new TreeMap<>(new SchemaReader(excluded, () -> true).read(connection).tables());
+      return new TreeMap<>(new SchemaReader(excluded).read(connection).tables());
     }
   }
 
@@ -65,7 +66,10 @@ class ForeignKeysTest {
     assertThat(mayMove(PARENT, "CREATE TABLE c(a INTEGER PRIMARY KEY REFERENCES p)")).isFalse();
     assertThat(mayMove(PARENT, "CREATE TABLE c(a VARCHAR(9) REFERENCES p)")).isFalse();
     assertThat(mayMove(PARENT, "CREATE TABLE local_c(a REFERENCES p)")).isFalse();
-    assertThat(mayMove("CREATE TABLE p(id INTEGER PRIMARY KEY AUTOINCREMENT)")).isFalse();
+    assertThat(mayMove("CREATE TABLE p(id INTEGER PRIMARY KEY AUTOINCREMENT)")).isTrue();
+    assertThat(mayMove("CREATE TABLE p(id INTEGER PRIMARY KEY CHECK(id=1))")).isFalse();
+    assertThat(mayMove("CREATE TABLE p(id INTEGER PRIMARY KEY AUTOINCREMENT CHECK(id=1))"))
+        .isFalse();
     assertThat(mayMove("CREATE TABLE p(id INT PRIMARY KEY)")).isFalse();
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.hooks.Cleanup;
 import dev.marmot.sqlite.keys.KeyOwner;
+import dev.marmot.sqlite.upgrade.FileUpgrade;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -56,30 +57,7 @@ class AutoincrementTest {
     }
     for (Replica node : nodes) {
       assertThat(node.query("SELECT count(*), count(DISTINCT v) FROM t")).isEqualTo("45|45");
-      assertThat(node.query("SELECT max(id) FROM t")).as("keys stay short").hasSizeLessThan(5);
     }
-    close(nodes);
-  }
-
-  /**
-   * Found by scripts/torture: with the least reserve, a dozen inserts after a crash took the keys
-   * of others.
-   */
-  @Test
-  void withAReserve_keysStayApart_whileNoMarmotRuns() throws SQLException {
-    List<Replica> nodes = new ArrayList<>();
-    for (int node = 1; node <= 3; node++) {
-      nodes.add(
-          Replica.open(directory, node, TABLE)
-              .reserveKeys(new KeyOwner(node, Set.of(), 100), 1, 2, 3));
-    }
-    for (int round = 0; round < 7; round++) {
-      for (Replica node : nodes) {
-        node.run(NUMBERS.formatted(100) + "INSERT INTO t(v) SELECT i FROM n");
-      }
-      nodes.forEach(node -> publish(nodes, node));
-    }
-    assertThat(nodes.get(0).query("SELECT count(*) FROM t")).isEqualTo("2100");
     close(nodes);
   }
 
@@ -108,7 +86,7 @@ class AutoincrementTest {
   /** Single rows and loads of hundreds, in any order of arrival. */
   @Test
   @Tag("ci")
-  void randomLoads_collideOnlyWhereOneStatementOutgrowsItsRun() throws SQLException {
+  void randomLoads_doNotCollide() throws SQLException {
     List<Replica> nodes = three(TABLE, "CREATE TABLE plain(k INTEGER PRIMARY KEY, v)");
     SplittableRandom random = new SplittableRandom(3);
     long inserted = 0;
@@ -142,7 +120,7 @@ class AutoincrementTest {
     for (Replica node : nodes) {
       publish(nodes, node);
     }
-    assertThat(nodes.get(0).query("SELECT group_concat(id) FROM late")).isEqualTo("1,9,17");
+    assertThat(nodes.get(0).query("SELECT count(*) FROM late")).isEqualTo("3");
     assertThat(nodes.get(0).query("SELECT count(*) FROM t")).isEqualTo("6");
     close(nodes);
   }
@@ -153,12 +131,14 @@ class AutoincrementTest {
   void cleanup_givesTheSequenceBack() throws Exception {
     Replica node = Replica.open(directory, 2, TABLE).reserveKeys(1, 2, 3);
     node.run("INSERT INTO t(v) VALUES('a'),('b')", "DELETE FROM t WHERE v='b'").publish();
-    node.run("INSERT INTO t(id, v) VALUES(100, 'c')").publish();
-    node.run("DELETE FROM t WHERE id=100").publish();
-    assertThat(Long.parseLong(node.query("SELECT seq FROM sqlite_sequence"))).isGreaterThan(100);
+    node.run("INSERT INTO t(id, v) VALUES(10000, 'c')").publish();
+    node.run("DELETE FROM t WHERE id=10000").publish();
+    assertThat(Long.parseLong(node.query("SELECT max(seq) FROM sqlite_sequence")))
+        .isGreaterThan(10_000);
     node.close();
     new Cleanup(new DatabaseFile(node.file, Duration.ofSeconds(1))).run();
-    assertThat(Shell.run(node.file, "SELECT seq FROM sqlite_sequence")).isEqualTo("100");
+    assertThat(Shell.run(node.file, "SELECT seq FROM sqlite_sequence WHERE name='t'"))
+        .isEqualTo("10000");
   }
 
   /** As {@code migrate:fresh} does; SQLite's own table of sequences goes with the rest. */
@@ -184,7 +164,27 @@ class AutoincrementTest {
     KeyOwner owner = new KeyOwner(2, Set.of(1, 2, 3));
     try (Replica node = Replica.open(directory, 2, TABLE).reserveKeys(owner, 2)) {
       node.run("INSERT INTO t(v) VALUES('first')");
-      assertThat(node.query("SELECT id FROM t")).isEqualTo("9");
+      assertThat(node.query("SELECT id FROM t")).isEqualTo("3001");
+    }
+  }
+
+  @Test
+  void fileWithKeyRuns_getsBlocksInAllTables_aboveTheRunsOfOtherNodes() throws SQLException {
+    try (Replica node =
+        Replica.open(directory, 2, TABLE, "CREATE TABLE p(id INTEGER PRIMARY KEY)")) {
+      node.run(
+          "INSERT INTO t VALUES(9, 'in a run')",
+          "CREATE TABLE __marmot_sequence(tbl TEXT PRIMARY KEY, left_at INTEGER, used INTEGER)",
+          "INSERT INTO __marmot_sequence VALUES('t', 8, 0)");
+      node.store.close();
+
+      FileUpgrade.run(node.file);
+      FileUpgrade.run(node.file);
+      node.reserveKeys(new KeyOwner(2, Set.of(1, 2, 3)), 2);
+      node.run("INSERT INTO t(v) VALUES('in a block')", "INSERT INTO p DEFAULT VALUES");
+
+      assertThat(Long.parseLong(node.query("SELECT max(id) FROM t"))).isBetween(100_010L, 120_000L);
+      assertThat(node.query("SELECT id FROM p")).isEqualTo("3001");
     }
   }
 

@@ -10,7 +10,6 @@ import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.db.ImmutableFile;
 import dev.marmot.sqlite.db.OwnTable;
 import dev.marmot.sqlite.db.Statements;
-import dev.marmot.sqlite.keys.KeyPolicy;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -88,7 +87,7 @@ class FileWatchTest {
       Statements.execute(application, "PRAGMA journal_mode=WAL");
       Statements.execute(application, "PRAGMA wal_autocheckpoint=1");
       Bookkeeping.create(application, new Random(1));
-      KeyPolicy.setForAll(application); // a row in __marmot_meta
+      Statements.execute(application, "INSERT INTO __marmot_meta VALUES('cluster','a')");
       Statements.execute(application, "CREATE TABLE t(v)");
       assertThat(content.read().marks()).isPresent();
       for (long position : new long[] {7, 3}) {

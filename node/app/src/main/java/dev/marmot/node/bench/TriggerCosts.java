@@ -2,7 +2,6 @@ package dev.marmot.node.bench;
 
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.keys.KeyOwner;
-import dev.marmot.sqlite.keys.KeyPolicy;
 import dev.marmot.sqlite.sample.LoadTable;
 import dev.marmot.sqlite.sample.ManyTables;
 import dev.marmot.sqlite.settings.ClusterSettings;
@@ -62,7 +61,6 @@ final class TriggerCosts {
 
   /** With key blocks, as on a node of a new cluster with three writers. */
   private static void installTriggers(Path file) {
-    KeyPolicy.setForAll(file);
     KeyOwner owner = new KeyOwner(1, Set.of(1, 2, 3));
     new ClusterSettings(0, owner.founders(), SharedOptions.DEFAULT).saveAsFirst(file);
     SqliteReplicaStore.open(file, StoreOptions.defaults("bench").withKeysOf(owner)).close();

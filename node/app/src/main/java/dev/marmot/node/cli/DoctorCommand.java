@@ -193,7 +193,6 @@ final class DoctorCommand implements Callable<Integer> {
             .setVerdict(
                 DoctorVerdict.newBuilder()
                     .setSingleWriter(verdict.singleWriter())
-                    .addAllOptions(verdict.options())
                     .addAllLines(verdict.lines()));
     new TreeMap<>(report.facts())
         .forEach((name, value) -> message.addFacts(fact().setName(name).setValue(value)));

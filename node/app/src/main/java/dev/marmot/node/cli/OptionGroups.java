@@ -37,7 +37,7 @@ final class OptionGroups {
           Map.entry(
               "What replicates",
               "exclude|replicate-schema|load-extension|version-dependent-tables|max-row-bytes"),
-          Map.entry("Keys and conflicts", ".*key-blocks|key-reserve|inserted-twice|max-conflict.*"),
+          Map.entry("Keys and conflicts", "no-key-blocks|key-reserve|max-conflict.*"),
           Map.entry("Backups", "snapshot-.*|restore-.*"),
           Map.entry("Change feed", "feed.*|sink"),
           Map.entry("Monitoring", "log-level|log-format|otlp-url|verify-every|verbose"),

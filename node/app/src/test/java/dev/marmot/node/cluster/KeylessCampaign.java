@@ -10,7 +10,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Where SQLite chooses the keys, all nodes choose alike, and all rows stay: those without a
- * declared key, and with {@code --inserted-twice keep-both} those with an INTEGER PRIMARY KEY.
+ * declared key, and without key blocks those with an INTEGER PRIMARY KEY.
  */
 class KeylessCampaign {
   private static final int KILLS = 5;
@@ -51,8 +51,8 @@ class KeylessCampaign {
   @Test
   void rowsInsertedOnAllNodes_whileNodesAreKilled_allStay(@TempDir Path directory)
       throws Exception {
-    List<String> keepBoth = List.of("--inserted-twice=keep-both");
-    try (Cluster cluster = new Cluster(directory, SCHEMA, keepBoth).start()) {
+    List<String> noBlocks = List.of("--no-key-blocks=*");
+    try (Cluster cluster = new Cluster(directory, SCHEMA, noBlocks).start()) {
       List<Process> writers = new ArrayList<>();
       for (NodeProcess node : cluster.nodes()) {
         writers.add(Tools.python(WRITER, node.database(), node.id()));

@@ -7,13 +7,17 @@ import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
 import dev.marmot.sqlite.LoggedConflict;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.keys.KeyOwner;
+import dev.marmot.sqlite.settings.SharedOptions;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code --inserted-twice keep-both}: of two rows that got one INTEGER PRIMARY KEY, both stay. */
+/** In a table without key blocks, of two rows that got one INTEGER PRIMARY KEY, both stay. */
 class KeepBothTest {
   private static final String[] SHOP = {
     "CREATE TABLE orders(id INTEGER PRIMARY KEY, customer TEXT, replaces INTEGER REFERENCES"
@@ -24,7 +28,9 @@ class KeepBothTest {
   @TempDir Path directory;
 
   private Side open(int node, String... schema) throws SQLException {
-    return Side.open(directory, node, StoreOptions.defaults("n" + node).withKeepBoth(true), schema);
+    SharedOptions noBlocks = SharedOptions.of(Map.of("no-key-blocks", "*"));
+    KeyOwner owner = new KeyOwner(node, Set.of(1, 2, 3), false, noBlocks);
+    return Side.open(directory, node, StoreOptions.defaults("n" + node).withKeysOf(owner), schema);
   }
 
   private static void order(Side origin, CapturedChanges changes, List<Side> sides) {
@@ -49,6 +55,23 @@ class KeepBothTest {
             conflict.now().orElseThrow().rowid().orElseThrow(),
             conflict.losingOrigin(),
             conflict.winningOrigin());
+  }
+
+  @Test
+  void keyThatACheckBounds_doesNotMove() throws SQLException {
+    String single = "CREATE TABLE setup(id INTEGER PRIMARY KEY CHECK(id=1), v)";
+    try (Side one = open(1, single);
+        Side two = open(2, single)) {
+      List<Side> both = List.of(one, two);
+      one.run("INSERT INTO setup(v) VALUES('earlier')");
+      two.run("INSERT INTO setup(v) VALUES('later')");
+      CapturedChanges first = one.capture();
+      CapturedChanges second = two.capture();
+      order(one, first, both);
+      order(two, second, both);
+
+      assertSame(both, "SELECT id,v FROM setup", "1|later");
+    }
   }
 
   @Test

@@ -132,18 +132,15 @@ final class OpenTransactionsTest {
   }
 
   @Test
-  void keys_areReservedAfterTheTransaction_unlessTheyRunOut() throws Exception {
+  void movedCounter_isCorrectedAfterTheTransaction() throws Exception {
     side.store.reserveKeys(() -> {});
-    boolean[] due = {false};
-    while (!due[0]) {
-      inShell("INSERT INTO t(n) VALUES(0); " + READ);
-      side.store.reserveKeys(() -> due[0] = true);
-      inShell(WRITE);
-    }
-    inShell("INSERT INTO t(n) VALUES(0),(0); " + READ);
-    String before = side.query("SELECT seq FROM sqlite_sequence");
+    inShell("UPDATE sqlite_sequence SET seq=4000; " + READ);
     side.store.reserveKeys(() -> {});
-    assertThat(side.query("SELECT seq FROM sqlite_sequence")).isNotEqualTo(before);
+    assertThat(side.query("SELECT max(seq) FROM sqlite_sequence")).isEqualTo("4000");
+
+    inShell(WRITE);
+    side.store.reserveKeys(() -> {});
+    assertThat(side.query("SELECT max(seq) FROM sqlite_sequence")).isEqualTo("9000");
   }
 
   @Test

@@ -88,10 +88,7 @@ public record NodeConfig(
   /** This node's values of the options that must be equal on all nodes; one may change. */
   public SharedOptions shared(SharedOptions defaults) {
     return new SharedOptions(
-            replication.keys().reserve(),
-            replication.keys().except(),
-            replication.keepBoth(),
-            retained.conflictRows())
+            replication.keys().reserve(), replication.keys().except(), retained.conflictRows())
         .withDefaults(defaults, options.keySet());
   }
 
@@ -198,7 +195,6 @@ public record NodeConfig(
    * @param applyWait how long changes of other nodes wait at most for a pause of the application
    * @param maxRowBytes larger rows are not sent
    * @param keys how integer keys are dealt out to the nodes
-   * @param keepBoth whether both of two rows stay that were inserted under one INTEGER PRIMARY KEY
    * @param schema what becomes of schema changes; off on all nodes or on none
    * @param schemaMaxHold how long a schema change of another node may hold the write lock
    * @param excluded tables that do not replicate; the same on all nodes
@@ -215,7 +211,6 @@ public record NodeConfig(
       Duration applyWait,
       int maxRowBytes,
       KeyConfig keys,
-      boolean keepBoth,
       SchemaMode schema,
       Duration schemaMaxHold,
       TablePatterns excluded,

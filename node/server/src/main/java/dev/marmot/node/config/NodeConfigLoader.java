@@ -240,7 +240,6 @@ public final class NodeConfigLoader {
         values.millis("apply-wait-millis", DEFAULT_APPLY_WAIT_MILLIS, 0, 1_000),
         values.bytes("max-row-bytes", 1, DEFAULT_MAX_ROW_BYTES, LEAST_ROW_BYTES, MOST_ROW_BYTES),
         KeyConfig.read(values),
-        values.word("inserted-twice", "keep-last", "keep-both").equals(Optional.of("keep-both")),
         values.read("replicate-schema", NodeConfigLoader::schemaMode).orElse(SchemaMode.ON),
         values.read("schema-max-hold", NodeConfigLoader::hold).orElse(DEFAULT_SCHEMA_MAX_HOLD),
         values

@@ -266,11 +266,7 @@ public final class NodeOptions {
   }
 
   private static void keys(List<Option> spec) {
-    value(
-        spec,
-        "key-blocks",
-        "on|all|off",
-        "Give each node its own integer keys; default on. Use all if an upgraded cluster has them only for AUTOINCREMENT tables.");
+
     values(spec, "no-key-blocks", "PATTERN,...", "Tables whose keys are left to SQLite." + SHARED);
     value(
         spec,
@@ -281,14 +277,6 @@ public final class NodeOptions {
             + ", and "
             + KeyOwner.LEAST_RESERVE
             + " in a table whose keys exceed 1,000,000,000. A value that is set holds for all keys, which grow in proportion."
-            + SHARED);
-    value(
-        spec,
-        "inserted-twice",
-        "keep-last|keep-both",
-        "Policy when two nodes choose one key in a table without key blocks. keep-last"
-            + " (default) moves the earlier row to the conflict log; keep-both renumbers the"
-            + " later row."
             + SHARED);
   }
 

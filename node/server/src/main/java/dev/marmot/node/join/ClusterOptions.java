@@ -12,8 +12,8 @@ public final class ClusterOptions {
   /** None names a file, a command, a secret or a destination of data. */
   private static final String INHERITED =
       OF_WITNESSES
-          + "|exclude|writers|standby-writes|replicate-schema|schema-max-hold|key-blocks|no-key-blocks"
-          + "|key-reserve|inserted-twice|inline-limit|large-transactions|apply-wait-millis|verify-every"
+          + "|exclude|writers|standby-writes|replicate-schema|schema-max-hold|no-key-blocks"
+          + "|key-reserve|inline-limit|large-transactions|apply-wait-millis|verify-every"
           + "|version-dependent-tables|max-.*|feed.*|proxy.*|exec-(grace|startup|health.*)";
 
   private static final String REQUIRED =

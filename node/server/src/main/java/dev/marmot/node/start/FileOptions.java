@@ -1,7 +1,6 @@
 package dev.marmot.node.start;
 
 import dev.marmot.node.config.ElectionConfig;
-import dev.marmot.node.config.KeyConfig;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.NodeConfig.ReplicationConfig;
 import dev.marmot.node.identity.NodeDirectory;
@@ -21,20 +20,13 @@ final class FileOptions {
 
   static StoreOptions of(NodeConfig config, NodeDirectory directory) {
     ReplicationConfig replication = config.replication();
-    StoreOptions plain =
-        StoreOptions.defaults(config.self() + "")
-            .withExcluded(replication.excluded())
-            .withMaxRowBytes(replication.maxRowBytes())
-            .withKeepBoth(replication.keepBoth())
-            .withConflictRows(config.retained()::conflictRows)
-            .withStaging(directory.snapshots());
-    StoreOptions keyed =
-        replication.keys().blocks() != KeyConfig.Blocks.OFF
-            ? plain.withKeysOf(keyOwner(config))
-            : plain;
-    return replication.schema().replicates()
-        ? keyed.withSchema(new SchemaPace(SchemaPace.GAP, replication.schemaMaxHold()))
-        : keyed;
+    return StoreOptions.defaults(config.self() + "")
+        .withExcluded(replication.excluded())
+        .withMaxRowBytes(replication.maxRowBytes())
+        .withConflictRows(config.retained()::conflictRows)
+        .withStaging(directory.snapshots())
+        .withKeysOf(keyOwner(config))
+        .withSchema(new SchemaPace(SchemaPace.GAP, replication.schemaMaxHold()));
   }
 
   /** Those of a new cluster. */
@@ -54,8 +46,7 @@ final class FileOptions {
     return new KeyOwner(
         config.self().value(),
         founders(config),
-        config.replication().keys().reserve().orElse(KeyOwner.LEAST_RESERVE),
         election.onePrimary() && !election.standbyWrites(),
-        config.replication().keys().except());
+        config.shared(SharedOptions.DEFAULT));
   }
 }

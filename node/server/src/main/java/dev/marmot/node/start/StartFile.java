@@ -1,13 +1,11 @@
 package dev.marmot.node.start;
 
 import dev.marmot.node.config.Address;
-import dev.marmot.node.config.KeyConfig;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.sqlite.backup.BackupSettings;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.content.InitialContent;
-import dev.marmot.sqlite.keys.KeyPolicy;
 import dev.marmot.sqlite.schema.VersionPolicy;
 import dev.marmot.sqlite.snapshot.Adoption;
 import dev.marmot.sqlite.store.Placeholder;
@@ -67,10 +65,7 @@ final class StartFile implements AutoCloseable {
     reading = content;
     boolean known = Adoption.isReplicated(holder);
     VersionPolicy.choose(holder, config.replication().versionDependent());
-    if ((!known && !newcomer && !adopts)
-        || (known && config.replication().keys().blocks() == KeyConfig.Blocks.ALL)) {
-      KeyPolicy.setForAll(holder);
-    }
+
     if (!known && !newcomer && !adopts) {
       BackupSettings restored = BackupSettings.of(holder);
       restored.policy().saveAsFirst(holder);

@@ -50,9 +50,7 @@ class ConfigFileTest {
             apply-wait-millis: 0ms
             max-change-set-rows: 30,000
             verify-every: off
-            key-blocks: No
             replicate-schema: true
-            inserted-twice: Keep-Both
             enable-snapshot: no
             exclude: []
             load-extension:
@@ -66,8 +64,6 @@ class ConfigFileTest {
             apply-wait-millis: 0
             max-change-set-rows: 30000
             verify-every: 0
-            key-blocks: off
-            inserted-twice: keep-both
             """);
 
     assertThat(written.replication()).isEqualTo(plain.replication());

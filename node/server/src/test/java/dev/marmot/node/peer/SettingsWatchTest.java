@@ -17,13 +17,10 @@ import org.junit.jupiter.api.Test;
 class SettingsWatchTest {
   private static final SharedOptions USUAL = SharedOptions.DEFAULT;
   private static final SharedOptions RESERVE =
-      new SharedOptions(OptionalInt.of(5000), TablePatterns.NONE, false, USUAL.conflictRows());
+      new SharedOptions(OptionalInt.of(5000), TablePatterns.NONE, USUAL.conflictRows());
   private static final SharedOptions RESERVE_AND_PATTERNS =
       new SharedOptions(
-          OptionalInt.of(5000),
-          TablePatterns.of(List.of("a&b=*", "log_*")),
-          false,
-          USUAL.conflictRows());
+          OptionalInt.of(5000), TablePatterns.of(List.of("a&b=*", "log_*")), USUAL.conflictRows());
 
   private static Optional<ClusterSettings> settings(long version, SharedOptions options) {
     return Optional.of(new ClusterSettings(version, Set.of(1, 7), options));
@@ -50,6 +47,14 @@ class SettingsWatchTest {
   @Test
   void aFounderWithUnusualOptions_hasThemOrdered() {
     assertThat(next(settings(0, RESERVE), RESERVE, USUAL, USUAL)).isEqualTo(settings(1, RESERVE));
+  }
+
+  @Test
+  void storedSettingsWithARemovedOption_areRead() {
+    String stored =
+        "founders=1+7&inserted-twice=keep-last&key-reserve=5000&max-conflicts=100000&no-key-blocks=&version=3&defaults=inserted-twice%3Dkeep-both";
+
+    assertThat(settings(3, RESERVE)).contains(ClusterSettings.parse(stored));
   }
 
   @Test

@@ -21,7 +21,6 @@ import dev.marmot.sqlite.document.HashTable;
 import dev.marmot.sqlite.document.WalRowids;
 import dev.marmot.sqlite.hooks.Hooks;
 import dev.marmot.sqlite.hooks.TriggerMarker;
-import dev.marmot.sqlite.keys.KeyReservation;
 import dev.marmot.sqlite.patch.BeforeImages;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import java.security.SecureRandom;
@@ -350,10 +349,7 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
     }
     DatabaseSchema schema = hooks.adopt(connection).schema();
     HashTable.createIfMissing(connection, schema);
-    // A table that was made anew goes on behind its largest key, which belongs to any node.
-    if (!hooks.blocks().areForAll(connection) && options.keysOf().isPresent()) {
-      KeyReservation.once(connection, options.keysOf().get(), schema, memory.state());
-    }
+
     return true;
   }
 

@@ -13,7 +13,6 @@ import dev.marmot.sqlite.CapturedChanges;
 import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.Snapshot;
-import dev.marmot.sqlite.keys.KeyPolicy;
 import dev.marmot.sqlite.patch.MergePolicy;
 import dev.marmot.sqlite.patch.PolicyRule;
 import dev.marmot.sqlite.settings.ClusterSettings;
@@ -84,7 +83,6 @@ final class SqliteServer implements Interrupted.Listener {
     this.random = random;
     this.log = log;
     time.runBeforeLocks(this::beforeLock);
-    KeyPolicy.setForAll(file);
     new ClusterSettings(0, Set.of(1, 2, 3), SharedOptions.DEFAULT).saveAsFirst(file);
     String counters =
         Workload.COUNTER_COLUMNS.stream()

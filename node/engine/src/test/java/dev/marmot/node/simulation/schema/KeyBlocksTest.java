@@ -8,7 +8,6 @@ import dev.marmot.sqlite.ProtocolRules.Rule;
 import dev.marmot.sqlite.db.DatabaseFile;
 import dev.marmot.sqlite.hooks.Cleanup;
 import dev.marmot.sqlite.keys.KeyLayout;
-import dev.marmot.sqlite.keys.KeyPolicy;
 import dev.marmot.sqlite.schema.Autoincrement;
 import dev.marmot.sqlite.schema.TablePatterns;
 import dev.marmot.sqlite.settings.SharedOptions;
@@ -300,9 +299,7 @@ final class KeyBlocksTest {
     start();
     step(1, TABLE + "; INSERT INTO k(id) VALUES(5000000000)");
     trial.node(3).kill();
-    trial
-        .node(1)
-        .changeSettings(new SharedOptions(OptionalInt.of(500), TablePatterns.NONE, false, 100));
+    trial.node(1).changeSettings(new SharedOptions(OptionalInt.of(500), TablePatterns.NONE, 100));
     trial.rest(1, 2);
     Shop.execute(trial.file(3), "INSERT INTO k(v) VALUES(NULL);".repeat(90));
     for (int round = 0; round < 2; round++) {
@@ -467,31 +464,6 @@ final class KeyBlocksTest {
     step(1, "INSERT INTO k VALUES(" + Long.MAX_VALUE + ",'last')");
     assertThat(List.of(insert(1), insert(2), insert(3))).doesNotHaveDuplicates();
     assertThat(text(2)).isEqualTo(TABLE);
-  }
-
-  @Test
-  void upgradedCluster_keepsItsTables_untilOneNodeSwitches() throws SQLException {
-    trial = new KeysTrial(2, directory, Set.of(), new TreeMap<>());
-    for (int node = 1; node <= 3; node++) {
-      Shop.execute(trial.file(node), "DELETE FROM __marmot_meta WHERE key<>'merge_policy'");
-    }
-    trial.rest();
-    step(1, TABLE + "; CREATE TABLE auto(id INTEGER PRIMARY KEY AUTOINCREMENT)");
-    step(3, "INSERT INTO auto DEFAULT VALUES");
-    assertThat(List.of(text(1), text(2), text(3))).containsOnly(TABLE);
-
-    trial.node(2).kill();
-    KeyPolicy.setForAll(directory.resolve("n2.db"));
-    trial.rest();
-    for (int node = 1; node <= 3; node++) {
-      Shop.execute(trial.file(node), "INSERT INTO auto VALUES(NULL),(NULL),(NULL)");
-    }
-    trial.rest();
-
-    assertThat(List.of(insert(1), insert(2), insert(3))).doesNotHaveDuplicates();
-    trial.rest();
-    assertThat(number(1, "SELECT count(*) FROM auto")).isEqualTo(10);
-    assertThat(trial.node(1).conflicts()).isEmpty();
   }
 
   @ParameterizedTest

@@ -1,16 +1,15 @@
-package dev.marmot.sqlite.keys;
+package dev.marmot.sqlite.schema;
 
 import dev.marmot.sqlite.db.Query;
 import dev.marmot.sqlite.db.SqliteError;
-import dev.marmot.sqlite.schema.Sql;
-import dev.marmot.sqlite.schema.SqlTokens;
 import dev.marmot.sqlite.schema.SqlTokens.Token;
-import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /** Finds the tables whose CHECK constraints leave no room for key blocks. Pure functions. */
 public final class KeyChecks {
@@ -19,8 +18,23 @@ public final class KeyChecks {
 
   private KeyChecks() {}
 
+  /** The names of those among the tables whose INTEGER PRIMARY KEY a CHECK bounds. */
+  public static Set<String> bounded(Connection connection, Map<String, TableSchema> tables)
+      throws SQLException {
+    Set<String> bounded = new HashSet<>();
+    for (Map.Entry<String, String> text : texts(connection).entrySet()) {
+      TableSchema table = tables.get(text.getKey());
+      if (table != null
+          && table.keyKind() == TableSchema.KeyKind.ROWID_ALIAS
+          && boundKey(connection, table, text.getValue())) {
+        bounded.add(table.name());
+      }
+    }
+    return bounded;
+  }
+
   /** The texts of the tables that may have a CHECK, by name. */
-  public static Map<String, String> texts(Connection connection) throws SQLException {
+  private static Map<String, String> texts(Connection connection) throws SQLException {
     Map<String, String> texts = new HashMap<>();
     try (Query query =
         new Query(
@@ -36,7 +50,7 @@ public final class KeyChecks {
    *
    * @param sql the text of the table, which has an INTEGER PRIMARY KEY
    */
-  public static boolean boundKey(Connection connection, TableSchema table, String sql)
+  private static boolean boundKey(Connection connection, TableSchema table, String sql)
       throws SQLException {
     List<Token> tokens = SqlTokens.of(sql);
     for (int at = 0; at + 1 < tokens.size(); at++) {
