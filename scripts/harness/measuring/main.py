@@ -5,11 +5,11 @@ import sys
 
 from .. import command
 from . import (answers, busy, directory, disk, distance, durable, feed, join, large, manual, merging, modes, pause,
-               pure, recovery, restore, scale, schema, search, speed, sweeps, tables, transaction, unchanged)
+               pure, recovery, restore, scale, schema, search, speed, sweeps, tables, transaction)
 
 MEASUREMENTS = {"speed": speed, "large": large, "join": join, "disk": disk, "pause": pause, "busy": busy,
                 "schema": schema, "answers": answers, "feed": feed, "restore": restore, "distance": distance,
-                "pure": pure, "sweeps": sweeps, "tables": tables, "scale": scale, "unchanged": unchanged,
+                "pure": pure, "sweeps": sweeps, "tables": tables, "scale": scale,
                 "search": search, "merging": merging, "modes": modes, "durable": durable, "directory": directory,
                 "recovery": recovery, "transaction": transaction, "manual": manual}
 
@@ -47,7 +47,6 @@ Measures clusters on this machine and prints the figures with their targets.
   recovery how long replication takes to resume after kills and pauses, with half of the CPU idle (Linux)
   schema a table of a million rows is changed on one node: how long do applications of the others wait
   merging inserts, updates and latency of a new cluster, as ratios to the build of --against
-  unchanged what `--replicate-schema on` costs while nobody migrates
   busy   an application that reads first and writes later in its transactions: how many fail
   answers how long status, metrics and the stream take while a node replicates at full speed
   feed   a bulk load without the change feed, and with each kind of sink (needs nats-server)
@@ -87,7 +86,6 @@ Exit code 0: measured, whether or not the targets are met.""")
                       help="busy: for each rate, ten times as many alone (%(default)s)")
     made.add_argument("--rate", type=float, default=1,
                       help="recovery: transactions per second and node (%(default)s)")
-    made.add_argument("--turns", type=int, default=60, help="unchanged: of each cluster (%(default)s)")
     made.add_argument("--tables", type=int, default=1000, help="tables: how many (%(default)s)")
     made.add_argument("--documents", type=int, default=1_000_000, help="search: how many (%(default)s)")
     made.add_argument("--picture", default="sweeps.png", help="sweeps: what is drawn (%(default)s)")

@@ -95,7 +95,7 @@ def _compare(home: str, names: list[str], options: argparse.Namespace) -> None:
 def _measure(home: str, launcher: str, names: list[str], rows: int) -> dict[str, Seconds]:
     """Makes these changes on a new cluster, and prints the figures of each."""
     figures = {}
-    nodes = new_nodes(home, 3, "--replicate-schema=on")
+    nodes = new_nodes(home, 3)
     for node in nodes:
         node.launcher = launcher
     nodes[0].create(FILL.format(rows=rows) + TABLE)

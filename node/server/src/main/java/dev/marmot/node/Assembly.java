@@ -25,7 +25,6 @@ import dev.marmot.node.peer.ConflictFetcher;
 import dev.marmot.node.peer.ConflictSharing;
 import dev.marmot.node.peer.KeySpreading;
 import dev.marmot.node.peer.PeerWatch;
-import dev.marmot.node.peer.SchemaWatch;
 import dev.marmot.node.peer.SettingsWatch;
 import dev.marmot.node.primary.Primaries;
 import dev.marmot.node.replication.Replicator;
@@ -131,7 +130,6 @@ final class Assembly {
     SnapshotDonor donor = parts.add(donor(replicator, store));
     VerifyReadings readings = parts.add(readings(store, replicator));
     replicator.onOlderCopy(failed::accept);
-    SchemaWatch schemas = parts.add(new SchemaWatch(self, store::declarations));
     FirstRows rows = parts.add(new FirstRows(config, directory, store, replicator));
     FirstStart first =
         new FirstStart(prepared.content(), () -> store.state().position(), failed).with(rows);
@@ -141,7 +139,7 @@ final class Assembly {
     DatabaseReplica replica = new DatabaseReplica(config, replicator, store, sharing);
     Map<String, PeerHandler> handlers = late.handlers(identity, replicator, replica);
     SettingsWatch settings = settings(store);
-    addAll(handlers, donor.handlers(), readings.handlers(), schemas.handlers(), first.handlers());
+    addAll(handlers, donor.handlers(), readings.handlers(), first.handlers());
     addAll(handlers, MirrorSurvey.handlers(replicator), KeySpreading.handlers(store, replicator));
     addAll(handlers, ConflictCalls.handlers(store), rows.handlers(), settings.handlers());
     TurnDealer dealer = new TurnDealer(config, identity.getCluster(), late.raft());
@@ -167,8 +165,7 @@ final class Assembly {
         new NodeParts(
             config, identity, store, replicator, replica, raft, peers, primaries, availability);
     Opened opened =
-        new Opened(
-            directory, prepared, first, rows, readings, schemas, settings, feed, availability);
+        new Opened(directory, prepared, first, rows, readings, settings, feed, availability);
     return serve(node, opened, late, meters, fetcher);
   }
 
@@ -209,7 +206,6 @@ final class Assembly {
       FirstStart first,
       FirstRows rows,
       VerifyReadings readings,
-      SchemaWatch schemas,
       SettingsWatch settings,
       Feed feed,
       Availability availability) {}
@@ -382,11 +378,8 @@ final class Assembly {
   /** What a ready node tells, too. */
   private Supplier<List<String>> warnings(
       NodeParts node, Opened opened, RegularVerify verify, Meters meters) {
-    SchemaWatch schemas = opened.schemas();
     Rediscovery search = parts.add(new Rediscovery(config, node.raft(), node.peers()));
-    if (!config.replication().schema().replicates()) {
-      schemas.start(node.raft()); // else files that differ are on their way to one schema
-    }
+
     SchemaView schema = node.store().schema();
     KeyWatch keys = parts.add(new KeyWatch(self, meters.registry()));
     keys.start(node.store());
@@ -395,7 +388,6 @@ final class Assembly {
             config.database(), node.store(), () -> node.replica().term().hasPrimary());
     return () ->
         Stream.of(
-                schemas.warnings(),
                 opened.settings().warnings(),
                 verify.warnings(),
                 opened.feed().warnings(),

@@ -251,7 +251,8 @@ public final class BookkeepingMemory {
 
   /**
    * Each DROP and CREATE counts in the version of the schema. The backup API counts once, whatever
-   * it takes away and brings; so does a tool that wipes the schema, but then nothing is there, or only Marmot's own views.
+   * it takes away and brings; so does a tool that wipes the schema, but then nothing is there, or
+   * only Marmot's own views.
    */
   private static void checkDropped(Connection connection, long missing, long schema)
       throws SQLException {

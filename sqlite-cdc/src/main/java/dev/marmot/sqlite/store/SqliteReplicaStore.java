@@ -34,7 +34,6 @@ import dev.marmot.sqlite.snapshot.Adoption;
 import dev.marmot.sqlite.snapshot.CopyKind;
 import dev.marmot.sqlite.snapshot.SqliteSnapshot;
 import dev.marmot.sqlite.snapshot.StagedReplica;
-import dev.marmot.sqlite.table.Declarations;
 import dev.marmot.sqlite.watch.FileStamp;
 import java.io.IOException;
 import java.nio.charset.Charset;
@@ -413,11 +412,6 @@ public final class SqliteReplicaStore implements ReplicaStore {
   /** With which it was opened. */
   public StoreOptions options() {
     return options;
-  }
-
-  /** How the replicated tables are declared now. */
-  public Declarations declarations() {
-    return sides().status().declarations();
   }
 
   /** How the file writes text: what the bytes of {@link dev.marmot.sqlite.SqliteValue.Text} are. */

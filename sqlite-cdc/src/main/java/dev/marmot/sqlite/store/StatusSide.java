@@ -16,7 +16,6 @@ import dev.marmot.sqlite.db.Waiting;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.SchemaReader;
 import dev.marmot.sqlite.snapshot.Adoption;
-import dev.marmot.sqlite.table.Declarations;
 import dev.marmot.sqlite.watch.FileWatch;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
@@ -177,10 +176,6 @@ final class StatusSide implements AutoCloseable {
               case "UTF-16be" -> StandardCharsets.UTF_16BE;
               default -> StandardCharsets.UTF_8;
             });
-  }
-
-  Declarations declarations() {
-    return read("read the declarations", from -> Declarations.read(from, schema.read(from)));
   }
 
   /** What the operator should know of tables and held rows. */

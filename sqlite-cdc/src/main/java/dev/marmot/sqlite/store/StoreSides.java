@@ -20,6 +20,7 @@ import dev.marmot.sqlite.db.Waiting;
 import dev.marmot.sqlite.db.WalTrim;
 import dev.marmot.sqlite.ddl.apply.SchemaApplier;
 import dev.marmot.sqlite.ddl.apply.SchemaTarget;
+import dev.marmot.sqlite.ddl.apply.UnsharedSchema;
 import dev.marmot.sqlite.ddl.capture.MigrationWatch;
 import dev.marmot.sqlite.ddl.model.FileSchema;
 import dev.marmot.sqlite.ddl.state.Header;
@@ -233,11 +234,7 @@ record StoreSides(
       throws SQLException, IOException {
     while (true) {
       if (schema.isPresent()) {
-        try (Connection donor = from.connect();
-            PreparedMigration migration =
-                prepare(SchemaTarget.of(donor, from.state().position()), transactions)) {
-          migration.runBefore(donor);
-        }
+        takeSchema(from, schema.get().capture().known(), transactions);
       }
       Optional<KnownFile> file = schema.map(both -> both.capture().known());
       Optional<FileSchema> known = file.map(KnownFile::schema);
@@ -263,6 +260,20 @@ record StoreSides(
         return install;
       }
       install.close(); // the application changed it again
+    }
+  }
+
+  private void takeSchema(
+      SqliteSnapshot from, KnownFile known, Supplier<ApplyTransaction> transactions)
+      throws SQLException {
+    try (Connection donor = from.connect()) {
+      if (memory.meta(Adoption.MUST_INSTALL).isEmpty()) { // else the operator has given the file up
+        UnsharedSchema.check(known, SchemaMemory.ofSnapshot(donor).ordered());
+      }
+      try (PreparedMigration migration =
+          prepare(SchemaTarget.of(donor, from.state().position()), transactions)) {
+        migration.runBefore(donor);
+      }
     }
   }
 
@@ -396,9 +407,7 @@ record StoreSides(
     Warnings.keysWithNull(capture.keysWithNull(), warnings);
     Warnings.passedIndexes(write.triggers().passedIndexes(), warnings);
     write.merging().lastWarnings().forEach(entry -> warnings.add(Warnings.of(entry)));
-    if (schema.isEmpty() && beforeImages.isActive()) {
-      warnings.add(Warnings.NO_BEFORE_IMAGES);
-    }
+
     Warnings.largeKeys(capture.largeKeys(), warnings);
     Warnings.heldBack(notSent, maxRowBytes, warnings);
     guard.warning().ifPresent(warnings::add);

@@ -25,10 +25,6 @@ import java.util.stream.Collectors;
 final class Warnings {
   private static final int MESSAGES_PER_KIND = 20;
 
-  static final String NO_BEFORE_IMAGES =
-      "updates do not merge under --replicate-schema off: they replace whole rows, so concurrent"
-          + " updates and increments are lost, and foreign keys are not resolved; turn it on, or run `marmot policy add overwrite '*'`";
-
   private Warnings() {}
 
   /** The application dropped our tables. */

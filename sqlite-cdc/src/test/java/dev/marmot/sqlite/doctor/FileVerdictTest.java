@@ -115,9 +115,7 @@ class FileVerdictTest {
 
   @Test
   void findingsOfOneKind_areGrouped() throws SQLException {
-    Report report =
-        report(
-            many("CREATE VIRTUAL TABLE t%d USING fts5(a)"));
+    Report report = report(many("CREATE VIRTUAL TABLE t%d USING fts5(a)"));
 
     assertThat(FileVerdict.of("app.db", report).lines().get(2))
         .startsWith("  tables t10, t11, t12, t13 and 26 more: concurrent inserts get the same");

@@ -20,7 +20,7 @@ class ForeignKeysTest {
     try (Connection connection = DriverManager.getConnection("jdbc:sqlite::memory:");
         Statement statement = connection.createStatement()) {
       statement.execute("CREATE TABLE " + Sql.KEY_BLOCKS + "(x)"); // several nodes choose keys
-for (String sql : statements) {
+      for (String sql : statements) {
         statement.execute(sql);
       }
       TablePatterns excluded = TablePatterns.of(List.of("local_*"));

@@ -55,7 +55,7 @@ public final class RunningBench {
         file + " cannot be written here; run this on the node's machine, as its user");
     require(
         status.getSchema().getMode().equals("on"),
-        "the node does not replicate new tables; start it with --replicate-schema on");
+        "the node holds schema changes back; start it with --replicate-schema on");
     LoadTable.addTo(file);
     AtEnd end = new AtEnd(() -> LoadTable.removeFrom(file));
     List<Measurement> found = new ArrayList<>();

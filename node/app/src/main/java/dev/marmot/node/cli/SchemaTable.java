@@ -14,9 +14,7 @@ final class SchemaTable {
 
   static String render(SchemaChangesReply reply) {
     SchemaStatus status = reply.getStatus();
-    if (status.getMode().equals("off")) {
-      return "schema changes do not replicate: this node was started with --replicate-schema off";
-    }
+
     StringBuilder text = new StringBuilder();
     text.append("schema changes made: ").append(status.getMade());
     text.append(" (replicate-schema ").append(status.getMode()).append(")\n");

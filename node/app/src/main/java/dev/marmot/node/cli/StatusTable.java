@@ -194,9 +194,7 @@ final class StatusTable {
   }
 
   private static String schema(SchemaStatus schema) {
-    return schema.getMode().equals("off")
-        ? "changes do not replicate"
-        : "%d changes made, %d pending".formatted(schema.getMade(), schema.getPending());
+    return "%d changes made, %d pending".formatted(schema.getMade(), schema.getPending());
   }
 
   private static String certificates(StatusReply status) {

@@ -3,6 +3,7 @@ package dev.marmot.node.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.marmot.raft.file.FileTrees;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -41,13 +42,11 @@ class ConflictsIT {
     String schema =
         "CREATE TABLE t(id INTEGER PRIMARY KEY, v TEXT);"
             + "CREATE TABLE comments(id INTEGER PRIMARY KEY AUTOINCREMENT, v TEXT);";
-    List<String> byHand = List.of("--replicate-schema=off"); // so a table can be missing
-    try (Cluster cluster = new Cluster(directory, schema, byHand).start()) {
+    try (Cluster cluster = new Cluster(directory, schema, List.of()).start()) {
       rowsInsertedOnAllNodesAtOnce_allStay(cluster);
       tableMissingOnOneNode_rowsAreHeldThere_andAppearWhenItIsCreated(cluster);
       sameRowWrittenOnBothSidesOfACut_theLoserIsListedEverywhere(cluster);
       rowsWrittenOnAllNodesAtOnce_theListIsTheSameOnAll(cluster);
-      columnAddedByHandOnOneNodeAfterTheOther_filesAreEqual(cluster);
     }
   }
 
@@ -111,33 +110,6 @@ class ConflictsIT {
     assertThat(conflicts(cluster.node(1))).hasSizeGreaterThan(1);
   }
 
-  /** Applications of the old and the new version write meanwhile. */
-  private static void columnAddedByHandOnOneNodeAfterTheOther_filesAreEqual(Cluster cluster)
-      throws Exception {
-    for (NodeProcess node : cluster.nodes()) {
-      Tools.sqlite(
-          node.database(),
-          "ALTER TABLE t ADD COLUMN c DEFAULT 5; UPDATE t SET c=%1$d WHERE id=100;"
-                  .formatted(node.id())
-              + "INSERT INTO t(id, v, c) VALUES(20%1$d, 'new', 6);".formatted(node.id()));
-      NodeProcess next = cluster.node(node.id() % 3 + 1);
-      Tools.sqlite(
-          next.database(),
-          "INSERT INTO t(id, v) VALUES(21%d, 'old'); UPDATE t SET v=v||'!' WHERE id=101;"
-              .formatted(node.id()));
-    }
-    await("the new rows")
-        .atMost(PATIENCE)
-        .untilAsserted(
-            () -> {
-              for (NodeProcess node : cluster.nodes()) {
-                assertThat(Tools.sqlite(node.database(), "SELECT group_concat(c) FROM t;"))
-                    .matches("5,[123],5,.*,6,6,6,5,5,5"); // one of them wrote row 100 last
-              }
-            });
-    cluster.assertEqual();
-  }
-
   /** What a node lists, without what is its own: id, time and order. */
   private static List<String> conflicts(NodeProcess node) {
     return marmot(node, "conflicts", "--json", "--limit=0")
@@ -152,7 +124,13 @@ class ConflictsIT {
     NodeProcess third = cluster.node(3);
     String late = "CREATE TABLE late(k TEXT PRIMARY KEY, v);";
     Tools.sqlite(cluster.node(1).database(), late);
-    Tools.sqlite(cluster.node(2).database(), late);
+    marmot(cluster.node(1), "barrier");
+    // As in a cluster whose nodes were migrated by hand before their schemas replicated.
+    assertThat(third.stop()).isIn(0, 143);
+    Tools.sqlite(third.database(), "DROP TABLE late; DELETE FROM __marmot_schema;");
+    FileTrees.delete(third.directory().resolve("raft/mirror"));
+    third.start();
+    cluster.awaitReady();
     Tools.sqlite(
         cluster.node(1).database(), "INSERT INTO late VALUES('a', 1), ('b', x'00'), ('c', NULL);");
     // Not the barrier: rows of a table that is seconds old may not be captured yet.
@@ -169,7 +147,6 @@ class ConflictsIT {
         .until(() -> Tools.sqlite(third.database(), "SELECT count(*) FROM late;").equals("3"));
     assertThat(marmot(third, "held")).contains("no rejected rows");
     assertThat(marmot(third, "retry")).contains("0 rejected rows resolved");
-    // Nodes compare their tables only now and then, so that warning ends later.
     await("no warning")
         .atMost(PATIENCE)
         .untilAsserted(

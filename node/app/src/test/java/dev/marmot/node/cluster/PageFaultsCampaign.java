@@ -62,7 +62,7 @@ class PageFaultsCampaign {
       User admin = User.withPassword("ada", Role.ADMIN, PASSWORD);
       User operator = new User("otto", Role.OPERATOR, admin.hash());
       Users.NONE.with(admin).with(operator).write(directory.resolve("users"));
-      startNodes("feed", "true");
+      startNodes("feed", "true", "true");
       barrier();
     } finally {
       page = browser.join();
@@ -78,7 +78,7 @@ class PageFaultsCampaign {
   }
 
   /** Adds a cluster of two nodes. The test counts on from the nodes that it has. */
-  private static void startNodes(String option, String value) throws Exception {
+  private static void startNodes(String option, String first, String second) throws Exception {
     String founders = LocalPorts.choose(2).bootstrap(2);
     for (String id : List.of("1", "2")) {
       int number = nodes.size() + 1;
@@ -91,7 +91,7 @@ class PageFaultsCampaign {
               Map.entry("bootstrap", founders),
               Map.entry("insecure", "true"),
               Map.entry("shards", "1"),
-              Map.entry(option, value));
+              Map.entry(option, id.equals("1") ? first : second));
       nodes.add(new FaultyNode(options, directory.resolve("users")));
     }
     for (FaultyNode node : nodes) {
@@ -263,9 +263,9 @@ class PageFaultsCampaign {
   @Test
   @Order(8)
   void everyRejectedRow_isReachable() throws Exception {
-    startNodes("replicate-schema", "off");
-    sql(4, "CREATE TABLE only_here(id INTEGER PRIMARY KEY)");
-    sql(4, NUMBERS.formatted(60) + "INSERT INTO only_here SELECT i FROM n");
+    startNodes("version-dependent-tables", "refuse", "replicate");
+    sql(4, "CREATE TABLE only_here(id INTEGER PRIMARY KEY, r REAL, t TEXT AS (r) STORED)");
+    sql(4, NUMBERS.formatted(60) + "INSERT INTO only_here(id) SELECT i FROM n");
     logIn(3, "ada");
     page.shows(REJECTED, "60 rows");
     page.shows(CONFLICTS, "No conflicts.");

@@ -83,7 +83,7 @@ public final class FeedOptions {
         .orElse(Packing.PLAIN);
   }
 
-  FeedConfig read(NodeConfig.SchemaMode schema) {
+  FeedConfig read() {
     List<SinkSpec> sinks =
         new ArrayList<>(values.read("sink", SinkSpec::parseAll).orElse(List.of()));
     values.read("nats-url", this::nats).ifPresent(sinks::add);
@@ -100,13 +100,7 @@ public final class FeedOptions {
             archive("restore-from", packing)
                 .or(() -> store.filter(given -> restores).map(StoreConfig::archive)),
             environment::get);
-    if (config.enabled() && !schema.replicates()) {
-      values.fault(
-          "replicate-schema",
-          "must be on or hold with a feed or a snapshot store: both need schema changes in the"
-              + " order log",
-          "off");
-    }
+
     check(config);
     return config;
   }

@@ -195,7 +195,7 @@ public record NodeConfig(
    * @param applyWait how long changes of other nodes wait at most for a pause of the application
    * @param maxRowBytes larger rows are not sent
    * @param keys how integer keys are dealt out to the nodes
-   * @param schema what becomes of schema changes; off on all nodes or on none
+   * @param schema what becomes of schema changes
    * @param schemaMaxHold how long a schema change of another node may hold the write lock
    * @param excluded tables that do not replicate; the same on all nodes
    * @param verifyEvery how often the files of all nodes are compared; zero: never by itself
@@ -223,12 +223,10 @@ public record NodeConfig(
     /** It is done to all files. */
     ON,
     /** The same, but here changes of other nodes wait for an operator. */
-    HOLD,
-    /** Every node is migrated by hand. */
-    OFF;
+    HOLD;
 
     public boolean replicates() {
-      return this != OFF;
+      return true;
     }
   }
 }

@@ -98,7 +98,7 @@ public final class NodeConfigLoader {
         values.read("otlp-url", text -> OtlpTarget.of(url(text), environment));
     ReplicationConfig replication = replication();
     FeedOptions feedOptions = new FeedOptions(values, environment);
-    FeedConfig feed = feedOptions.read(replication.schema());
+    FeedConfig feed = feedOptions.read();
     AvailabilityConfig availability = AvailabilityConfig.read(values);
     values.flag("verbose", false);
     var unusedLevel = values.word("log-level", "error", "warn", "info", "debug");
@@ -262,10 +262,10 @@ public final class NodeConfigLoader {
     if (text.equalsIgnoreCase("hold")) {
       return SchemaMode.HOLD;
     }
-    if (!Booleans.isTrue(text) && !Booleans.isFalse(text)) {
-      throw new IllegalArgumentException("must be on, hold or off");
+    if (!Booleans.isTrue(text)) {
+      throw new IllegalArgumentException("must be on or hold");
     }
-    return Booleans.isTrue(text) ? SchemaMode.ON : SchemaMode.OFF;
+    return SchemaMode.ON;
   }
 
   private List<String> notes(List<Member> members, Address bind) {

@@ -303,9 +303,8 @@ public final class NodeOptions {
     value(
         spec,
         "replicate-schema",
-        "on|hold|off",
-        "Replicate schema changes; default on. With hold, remote changes wait for marmot"
-            + " schema apply. Set off on all nodes or none.");
+        "on|hold",
+        "With on, the default, schema changes of other nodes are applied at once. With hold, they wait for marmot schema apply.");
     value(
         spec,
         "schema-max-hold",

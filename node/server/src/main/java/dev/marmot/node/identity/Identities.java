@@ -52,7 +52,6 @@ public final class Identities {
         .setShards(config.raft().shards())
         .addAllMembers(members)
         .addAllExcluded(config.replication().excluded().globs())
-        .setSchema(config.replication().schema().replicates())
         .setWitness(config.witness())
         .setDirectory(config.replicatesDirectory())
         .build();
@@ -221,7 +220,6 @@ public final class Identities {
     }
     return differ(one, other, theirs, mine)
         .or(() -> differ(one, other, theirs.getExcludedList(), mine.getExcludedList()))
-        .or(() -> differ(one, other, theirs.getSchema(), mine.getSchema()))
         .or(() -> encodingsDiffer(one, other, theirs.getEncoding(), mine.getEncoding()));
   }
 
@@ -246,19 +244,9 @@ public final class Identities {
         : difference("exclude", one, String.join(",", a), other, String.join(",", b));
   }
 
-  private static Optional<String> differ(String one, String other, boolean a, boolean b) {
-    return a == b
-        ? Optional.empty()
-        : difference("replicate-schema", one, onOrOff(a), other, onOrOff(b));
-  }
-
   /** The option that names what a node replicates. */
   public static String mode(boolean directory) {
     return directory ? DirectoryConfig.OPTION : "db-path";
-  }
-
-  private static String onOrOff(boolean value) {
-    return value ? "on" : "off";
   }
 
   /** Text travels as the bytes of the file. A node without a file names no encoding. */

@@ -22,7 +22,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -67,17 +66,15 @@ final class Rehearsal {
       task.step("comparing the rows");
       PageCopy.copy(database, copy);
       prepare(copy);
-      Optional<RestorePlan> plan = plan(copy, backup);
+      RestorePlan plan = plan(copy, backup);
       Map<String, Rows> before = differences(copy, backup);
       refuseLargeRows(before);
       Map<String, Rows> after = before;
       Set<String> indexes = new TreeSet<>();
-      if (!before.isEmpty() || plan.filter(it -> !it.changes().isEmpty()).isPresent()) {
+      if (!before.isEmpty() || !plan.changes().isEmpty()) {
         task.step("restoring a copy");
         after = write(copy, backup);
-        if (plan.isPresent()) {
-          indexes.addAll(strayIndexes(backup, before, after));
-        }
+        indexes.addAll(strayIndexes(backup, before, after));
       }
       if (!indexes.isEmpty()) {
         RestoredIndexes.drop(copy, indexes);
@@ -110,8 +107,8 @@ final class Rehearsal {
         .toList();
   }
 
-  private Optional<RestorePlan> plan(Path file, SqliteSnapshot backup) {
-    return options.schema().map(any -> SchemaRestore.plan(file, backup, options.excluded()));
+  private RestorePlan plan(Path file, SqliteSnapshot backup) {
+    return SchemaRestore.plan(file, backup, options.excluded());
   }
 
   private Map<String, Rows> differences(Path file, SqliteSnapshot backup) {
@@ -121,9 +118,7 @@ final class Rehearsal {
   /** Returns what still differs. */
   private Map<String, Rows> write(Path copy, SqliteSnapshot backup) {
     try (SqliteReplicaStore store = open(copy)) {
-      var unused =
-          new RowWriter(copy, store, options.schema().isPresent())
-              .write(backup, Restoration.Mode.REPLACE);
+      var unused = new RowWriter(copy, store).write(backup, Restoration.Mode.REPLACE);
     }
     return differences(copy, backup);
   }
@@ -140,15 +135,13 @@ final class Rehearsal {
   }
 
   private static DataChanges.Builder changes(
-      Optional<RestorePlan> plan, Map<String, Rows> before, Map<String, Rows> after) {
-    DataChanges.Builder changes = DataChanges.newBuilder();
-    plan.ifPresent(it -> changes.addAllSchemaChanges(it.changes()));
+      RestorePlan plan, Map<String, Rows> before, Map<String, Rows> after) {
+    DataChanges.Builder changes = DataChanges.newBuilder().addAllSchemaChanges(plan.changes());
     Map<String, Long> counts = new TreeMap<>();
     before.forEach(
         (table, rows) ->
             counts.put(table, rows.count() - after.getOrDefault(table, Rows.EQUAL).count()));
-    plan.map(it -> it.rows(counts))
-        .orElse(counts)
+    plan.rows(counts)
         .forEach(
             (table, count) -> {
               Rows all = before.getOrDefault(table, Rows.EQUAL);

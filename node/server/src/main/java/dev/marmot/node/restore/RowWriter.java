@@ -10,16 +10,12 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 
-/**
- * Writes a backup over a database, in a restore and in its rehearsal. Immutable.
- *
- * @param withSchema false where each node keeps its own schema
- */
-record RowWriter(Path database, SqliteReplicaStore store, boolean withSchema) {
+/** Writes a backup over a database, in a restore and in its rehearsal. Immutable. */
+record RowWriter(Path database, SqliteReplicaStore store) {
   /** On the thread that owns the store, which then watches the later writes. */
   RestoreCheck write(SqliteSnapshot backup, Restoration.Mode mode) {
     TablePatterns excluded = store.options().excluded();
-    if (withSchema && !SchemaRestore.plan(database, backup, excluded).changes().isEmpty()) {
+    if (!SchemaRestore.plan(database, backup, excluded).changes().isEmpty()) {
       Map<String, Long> differing = new HashMap<>(store.restore(backup, true));
       differing.values().removeIf(rows -> rows == 0);
       SchemaRestore.run(database, backup, excluded, differing.keySet());

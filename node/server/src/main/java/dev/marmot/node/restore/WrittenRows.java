@@ -37,7 +37,7 @@ final class WrittenRows implements Restorable.Written {
   }
 
   void write(Restoration.Mode mode) {
-    RowWriter writer = new RowWriter(database, store, store.options().schema().isPresent());
+    RowWriter writer = new RowWriter(database, store);
     replicator.between(() -> check = writer.write(backup, mode)).toCompletableFuture().join();
   }
 
@@ -57,8 +57,7 @@ final class WrittenRows implements Restorable.Written {
       (exceedsPreview(table, left.getOrDefault(table, 0L)) ? unexplained : explained)
           .add("table " + table);
     }
-    if (store.options().schema().isPresent()
-        && !SchemaRestore.plan(database, backup, excluded).changes().isEmpty()) {
+    if (!SchemaRestore.plan(database, backup, excluded).changes().isEmpty()) {
       (since.isMigrated() ? explained : unexplained).add("the schema");
     }
     return new Restorable.Differences(explained, unexplained);

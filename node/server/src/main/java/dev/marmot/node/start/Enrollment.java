@@ -85,7 +85,6 @@ public final class Enrollment {
         .setNodeId(config.self().value())
         .clearExcluded()
         .addAllExcluded(config.replication().excluded().globs())
-        .setSchema(config.replication().schema().replicates())
         .clearEncoding()
         .setWitness(config.witness())
         .setDirectory(config.replicatesDirectory())

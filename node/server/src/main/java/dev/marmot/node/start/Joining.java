@@ -47,11 +47,7 @@ final class Joining {
                       String.join(",", cluster.getExcludedList()), String.join(",", excluded))
               + " the same");
     }
-    if (config.replication().schema().replicates() != cluster.getSchema()) {
-      return Optional.of(
-          cannot
-              + "its members were started with another replicate-schema; give all nodes the same");
-    }
+
     return Optional.empty();
   }
 }

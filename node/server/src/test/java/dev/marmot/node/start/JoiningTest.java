@@ -35,8 +35,7 @@ class JoiningTest {
   }
 
   private static DescribeReply shop(String... excluded) {
-    NodeIdentity.Builder identity =
-        NodeIdentity.newBuilder().setClusterName("shop").setSchema(true);
+    NodeIdentity.Builder identity = NodeIdentity.newBuilder().setClusterName("shop");
     for (String pattern : excluded) {
       identity.addExcluded(pattern);
     }

@@ -111,8 +111,7 @@ public final class SchemaMemory {
         .orElseThrow(
             () ->
                 new SqliteReplicationException(
-                    "cannot read the snapshot's schema: it is of a cluster in which schema"
-                        + " changes do not replicate; start all nodes with the same options",
+                    "cannot read the snapshot's schema: it records none; take a new snapshot",
                     null));
   }
 

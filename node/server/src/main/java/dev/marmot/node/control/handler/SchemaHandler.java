@@ -97,12 +97,7 @@ record SchemaHandler(SchemaMode mode, SqliteReplicaStore store, Replicator repli
   }
 
   CompletionStage<ApplySchemaReply> apply(ApplySchemaRequest request) {
-    if (!mode.replicates()) {
-      throw new ControlException(
-          Kind.INVALID,
-          "cannot make schema changes: this node was started with --replicate-schema off; migrate"
-              + " its file with its application");
-    }
+
     return replicator
         .followSchema()
         .thenCompose(position -> replicator.between(() -> store.schema().complete(position)))
