@@ -404,13 +404,15 @@ final class Replication implements AutoCloseable {
     settleAtLast(); // the applier's thread has ended
   }
 
-  /** Writes what waits in memory and leaves keys, unless the application holds the lock. */
+  /**
+   * Writes what waits in memory and corrects the key counters, unless the application holds the
+   * lock.
+   */
   private void settleAtLast() {
     boolean interrupted = Thread.interrupted();
     Thread.currentThread().interrupt(); // nobody waits for locks then
     try {
       applier.settleAll();
-      parts.store().widenKeys();
       parts.store().reserveKeys(() -> {});
     } catch (RuntimeException e) {
       log.atInfo().setCause(e).log("position not written; it is found again at the next start");

@@ -324,7 +324,6 @@ final class SqliteProcess implements AutoCloseable {
   /** What a clean stop does before it closes the store. */
   void finish() {
     applier.settleAll();
-    store.widenKeys();
     store.reserveKeys(() -> {});
   }
 
