@@ -3,7 +3,6 @@ package dev.marmot.node.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.marmot.raft.file.FileTrees;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -31,6 +30,8 @@ class ConflictsIT {
       print(sum(db.execute("SELECT v FROM comments WHERE id=?", (k,)).fetchone() == (v,) for k, v in told.items()))
       """;
 
+  private static final String VERSION_DEPENDENT = "--version-dependent-tables=replicate";
+
   private static String marmot(NodeProcess node, String... arguments) {
     Run run = Run.marmot(node, arguments);
     assertThat(run.exitCode()).as(run.text()).isZero();
@@ -42,9 +43,12 @@ class ConflictsIT {
     String schema =
         "CREATE TABLE t(id INTEGER PRIMARY KEY, v TEXT);"
             + "CREATE TABLE comments(id INTEGER PRIMARY KEY AUTOINCREMENT, v TEXT);";
-    try (Cluster cluster = new Cluster(directory, schema, List.of()).start()) {
+    try (Cluster cluster = new Cluster(directory, schema, List.of())) {
+      cluster.replace(cluster.node(1).with(VERSION_DEPENDENT));
+      cluster.replace(cluster.node(2).with(VERSION_DEPENDENT));
+      cluster.start();
       rowsInsertedOnAllNodesAtOnce_allStay(cluster);
-      tableMissingOnOneNode_rowsAreHeldThere_andAppearWhenItIsCreated(cluster);
+      tableRefusedOnOneNode_rowsAreHeldThere_andAppearWhenItIsAllowed(cluster);
       sameRowWrittenOnBothSidesOfACut_theLoserIsListedEverywhere(cluster);
       rowsWrittenOnAllNodesAtOnce_theListIsTheSameOnAll(cluster);
     }
@@ -119,20 +123,16 @@ class ConflictsIT {
         .toList();
   }
 
-  private static void tableMissingOnOneNode_rowsAreHeldThere_andAppearWhenItIsCreated(
+  private static void tableRefusedOnOneNode_rowsAreHeldThere_andAppearWhenItIsAllowed(
       Cluster cluster) throws Exception {
     NodeProcess third = cluster.node(3);
-    String late = "CREATE TABLE late(k TEXT PRIMARY KEY, v);";
+    String late = "CREATE TABLE late(k TEXT PRIMARY KEY, v, r REAL, t TEXT AS (r) STORED);";
     Tools.sqlite(cluster.node(1).database(), late);
     marmot(cluster.node(1), "barrier");
-    // As in a cluster whose nodes were migrated by hand before their schemas replicated.
-    assertThat(third.stop()).isIn(0, 143);
-    Tools.sqlite(third.database(), "DROP TABLE late; DELETE FROM __marmot_schema;");
-    FileTrees.delete(third.directory().resolve("raft/mirror"));
-    third.start();
-    cluster.awaitReady();
+
     Tools.sqlite(
-        cluster.node(1).database(), "INSERT INTO late VALUES('a', 1), ('b', x'00'), ('c', NULL);");
+        cluster.node(1).database(),
+        "INSERT INTO late(k, v) VALUES('a', 1), ('b', x'00'), ('c', NULL);");
     // Not the barrier: rows of a table that is seconds old may not be captured yet.
     await("rows are held")
         .atMost(PATIENCE)
@@ -141,7 +141,9 @@ class ConflictsIT {
     assertThat(third.status("/readyz")).isEqualTo(200);
     assertThat(marmot(third, "status", "--json")).contains("\"heldRows\" : 3");
 
-    Tools.sqlite(third.database(), late);
+    assertThat(third.stop()).isIn(0, 143);
+    cluster.replace(third.with(VERSION_DEPENDENT)).start();
+    cluster.awaitReady();
     await("the held rows")
         .atMost(PATIENCE)
         .until(() -> Tools.sqlite(third.database(), "SELECT count(*) FROM late;").equals("3"));

@@ -134,13 +134,14 @@ final class OpenTransactionsTest {
   @Test
   void movedCounter_isCorrectedAfterTheTransaction() throws Exception {
     side.store.reserveKeys(() -> {});
+    String block = side.query("SELECT * FROM __marmot__block");
     inShell("UPDATE sqlite_sequence SET seq=4000; " + READ);
     side.store.reserveKeys(() -> {});
-    assertThat(side.query("SELECT max(seq) FROM sqlite_sequence")).isEqualTo("4000");
+    assertThat(side.query("SELECT * FROM __marmot__block")).isEqualTo(block);
 
     inShell(WRITE);
     side.store.reserveKeys(() -> {});
-    assertThat(side.query("SELECT max(seq) FROM sqlite_sequence")).isEqualTo("9000");
+    assertThat(side.query("SELECT * FROM __marmot__block")).isNotEqualTo(block);
   }
 
   @Test
