@@ -43,9 +43,6 @@ public interface ReplicaStore extends ChangeSource, ApplyTarget, AutoCloseable {
    */
   void reserveKeys(Runnable writing);
 
-  /** Has the next {@link #reserveKeys} take as many as it can, since this node is about to stop. */
-  void widenKeys();
-
   /** What the operator should know: tables that are not replicated, held rows. */
   List<String> warnings();
 

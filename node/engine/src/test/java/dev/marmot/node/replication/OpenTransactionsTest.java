@@ -133,15 +133,16 @@ final class OpenTransactionsTest {
 
   @Test
   void movedCounter_isCorrectedAfterTheTransaction() throws Exception {
-    side.store.reserveKeys(() -> {});
-    String block = side.query("SELECT * FROM __marmot__block");
+    side.store.begin().close(); // reads the schema, as each start does
     inShell("UPDATE sqlite_sequence SET seq=4000; " + READ);
-    side.store.reserveKeys(() -> {});
-    assertThat(side.query("SELECT * FROM __marmot__block")).isEqualTo(block);
+    boolean[] due = {false};
+    side.store.reserveKeys(() -> due[0] = true);
+    assertThat(due[0]).isTrue();
+    assertThat(side.query("SELECT seq FROM sqlite_sequence WHERE name='t'")).isEqualTo("4000");
 
     inShell(WRITE);
     side.store.reserveKeys(() -> {});
-    assertThat(side.query("SELECT * FROM __marmot__block")).isNotEqualTo(block);
+    assertThat(side.query("SELECT seq FROM sqlite_sequence WHERE name='t'")).isEqualTo("9000");
   }
 
   @Test

@@ -223,10 +223,6 @@ public record NodeConfig(
     /** It is done to all files. */
     ON,
     /** The same, but here changes of other nodes wait for an operator. */
-    HOLD;
-
-    public boolean replicates() {
-      return true;
-    }
+    HOLD
   }
 }

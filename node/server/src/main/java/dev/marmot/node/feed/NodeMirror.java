@@ -174,7 +174,6 @@ public final class NodeMirror implements MirrorUses, AutoCloseable {
     int witnesses = raft.witnesses().size();
     return witnesses > 0
         && replicator.state().writers().hasPrimary()
-        && config.replication().schema().replicates()
         && raft.servers().size() > 1
         && 2 * (witnesses + 1) > raft.status().get(0).voters().size();
   }

@@ -35,7 +35,6 @@ import dev.marmot.sqlite.Snapshot;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.keys.KeyOwner;
-import dev.marmot.sqlite.keys.KeyPolicy;
 import dev.marmot.sqlite.machine.ReplicaStore;
 import dev.marmot.sqlite.machine.SqliteStateMachine;
 import dev.marmot.sqlite.patch.MergePolicy;
@@ -163,8 +162,7 @@ final class MigratingNode implements AutoCloseable {
 
   /** The same with a writer window of so many keys, and perhaps {@code --key-reserve}. */
   MigratingNode withKeyBlocks(TablePatterns excluded, int window, OptionalInt reserve) {
-    KeyPolicy.setForAll(file);
-    SharedOptions shared = new SharedOptions(reserve, TablePatterns.NONE, false, 100_000);
+    SharedOptions shared = new SharedOptions(reserve, TablePatterns.NONE, 100_000);
     new ClusterSettings(0, Set.of(1, 2, 3), shared).saveAsFirst(file);
     configured =
         options -> options.withKeysOf(new KeyOwner(id, Set.of(1, 2, 3))).withExcluded(excluded);

@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The warning of removed rows counts those that a race has really removed, each once. */
 @Tag("ci")
@@ -61,6 +62,41 @@ final class RemovedRowsTest {
       assertThat(warnings.isEmpty() ? "none" : warnings.get(0))
           .as("%s", cluster.entries())
           .contains(gone == 0 ? "none" : "removed %d committed".formatted(gone));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void unsentRowsThatANewConstraintRefuses_areLogged_andWarnedOf(boolean bySnapshot)
+      throws Exception {
+    try (MergingCluster cluster =
+        new MergingCluster(
+            directory, SCHEMA, new Random(1), node -> node.withKeyBlocks().merging(true))) {
+      Path archive = Files.createDirectory(directory.resolve("state")).resolve("conflicts");
+      var unused = cluster.node(3).store().kept().archiveConflicts(archive, () -> Long.MAX_VALUE);
+      RemovalReview review = cluster.node(3).store().kept().removedRows();
+      assertThat(review.step()).isFalse();
+      Shop.execute(cluster.file(3), "INSERT INTO part VALUES(11,3,'a'),(12,4,'b'),(13,2,'c')");
+      Shop.execute(
+          cluster.file(1),
+          "INSERT INTO part VALUES(1,1,'a'),(2,1,'b'); CREATE UNIQUE INDEX notes ON part(note)");
+      for (int round = 0; round < 3; round++) { // until the node knows that all is ordered
+        cluster.order(1);
+        cluster.node(1).catchUp();
+      }
+      if (bySnapshot) {
+        assertThat(cluster.node(3).install(cluster.node(1))).isTrue();
+      }
+      cluster.node(3).catchUp();
+      cluster.rest();
+
+      assertThat(
+              Shop.read(
+                  cluster.file(3),
+                  "SELECT group_concat(id) FROM (SELECT id FROM part ORDER BY id)"))
+          .containsExactly(List.of("1,2,13"));
+      assertThat(review.step()).isFalse();
+      assertThat(review.warnings()).singleElement().asString().contains("2 in part");
     }
   }
 
