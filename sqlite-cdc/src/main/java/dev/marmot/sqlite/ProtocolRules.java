@@ -1,6 +1,5 @@
 package dev.marmot.sqlite;
 
-import dev.marmot.sqlite.codec.Slicer;
 import java.util.EnumSet;
 import java.util.ServiceLoader;
 import java.util.Set;
@@ -15,9 +14,12 @@ import java.util.Set;
  * @param chunkBytes most bytes of one chunk, so that it fits a raft log entry
  */
 public record ProtocolRules(int windowKeys, int pieceBytes, int chunkBytes, Set<Rule> leftOut) {
+  /** Uncompressed bytes up to which a piece gathers rows; a bigger row is alone in its piece. */
+  public static final int PIECE_BYTES = 256 << 10;
+
   /** What every node runs. */
   public static final ProtocolRules ALL =
-      new ProtocolRules(100_000, Slicer.PIECE_BYTES, 384 << 10, planted());
+      new ProtocolRules(100_000, PIECE_BYTES, 384 << 10, planted());
 
   /**
    * Rules that a test leaves out of a real node. Only the test class path has a provider, so no

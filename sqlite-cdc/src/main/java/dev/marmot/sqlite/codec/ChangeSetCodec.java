@@ -8,6 +8,7 @@ import com.google.protobuf.CodedOutputStream;
 import dev.marmot.proto.v1.ChangeSetRows;
 import dev.marmot.proto.v1.TableRows;
 import dev.marmot.sqlite.Edit;
+import dev.marmot.sqlite.ProtocolRules;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.TableShape;
 import java.io.IOException;
@@ -115,7 +116,7 @@ public final class ChangeSetCodec {
               + " are allowed; it is damaged or from a newer version");
     }
     try {
-      if (claimed > 2 * Slicer.PIECE_BYTES) {
+      if (claimed > 2 * ProtocolRules.PIECE_BYTES) {
         FrameSize.checkRoom(FrameSize.of(frame, (int) claimed));
       }
       return new RowDecoder(decompress(frame, (int) claimed)).read();

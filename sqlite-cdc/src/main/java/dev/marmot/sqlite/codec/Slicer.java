@@ -1,6 +1,7 @@
 package dev.marmot.sqlite.codec;
 
 import dev.marmot.sqlite.Edit;
+import dev.marmot.sqlite.ProtocolRules;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import java.util.ArrayList;
@@ -9,9 +10,6 @@ import java.util.function.Consumer;
 
 /** Cuts the rows of a change set into pieces for the data shards. Pure functions. */
 public final class Slicer {
-  /** Uncompressed bytes up to which a piece gathers rows; a bigger row is alone in its piece. */
-  public static final int PIECE_BYTES = 256 << 10;
-
   // Per value: tag, length and the message around it. Per row: flags, hash, lengths.
   private static final int VALUE_OVERHEAD = 6;
   private static final int ROW_OVERHEAD = 20;
@@ -20,7 +18,7 @@ public final class Slicer {
 
   /** The pieces, in order; each is a view of {@code rows}. None for no rows. */
   public static List<List<RowImage>> slice(List<RowImage> rows) {
-    return slice(rows, PIECE_BYTES);
+    return slice(rows, ProtocolRules.PIECE_BYTES);
   }
 
   /** The pieces, of about this size instead. */

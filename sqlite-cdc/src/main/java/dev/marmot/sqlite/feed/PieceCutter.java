@@ -3,6 +3,7 @@ package dev.marmot.sqlite.feed;
 import com.google.protobuf.ByteString;
 import dev.marmot.proto.v1.FeedPiece;
 import dev.marmot.proto.v1.SchemaPart;
+import dev.marmot.sqlite.ProtocolRules;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.codec.ChangeSetCodec;
 import dev.marmot.sqlite.codec.SchemaCodec;
@@ -39,7 +40,8 @@ public final class PieceCutter {
 
   void add(RowChange change) {
     if (hasRows()
-        && (bytes >= Slicer.PIECE_BYTES || !images.get(0).table().equals(change.after().table()))) {
+        && (bytes >= ProtocolRules.PIECE_BYTES
+            || !images.get(0).table().equals(change.after().table()))) {
       cut(false);
     }
     operations.append(change.operation());

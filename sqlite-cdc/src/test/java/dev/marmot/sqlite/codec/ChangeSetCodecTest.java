@@ -9,6 +9,7 @@ import dev.marmot.proto.v1.ChangeSetRows;
 import dev.marmot.proto.v1.Row;
 import dev.marmot.proto.v1.TableRows;
 import dev.marmot.sqlite.Edit;
+import dev.marmot.sqlite.ProtocolRules;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.TableShape;
@@ -167,7 +168,7 @@ final class ChangeSetCodecTest {
   @Test
   void slice_bigRow_isAloneInItsPiece() {
     RowImage small = blobRow(new byte[10]);
-    RowImage big = blobRow(new byte[Slicer.PIECE_BYTES + 1]);
+    RowImage big = blobRow(new byte[ProtocolRules.PIECE_BYTES + 1]);
     assertThat(Slicer.slice(List.of(small, big, small)))
         .isEqualTo(List.of(List.of(small), List.of(big), List.of(small)));
     assertThat(Slicer.slice(List.of())).isEmpty();
