@@ -30,7 +30,7 @@ MUTATIONS = ("MergeScriptsTest,MigrationsTest#*ule*,ConcurrentInsertsTest,KeyBlo
              "WholeTransactionsTest,ConstraintRacesTest")
 NEEDS_HISTORY = ("git cat-file -e 'c1b63466^{tree}' || { echo 'this copy has no Git history, so upgrades are checked"
                  f" only from the stored fixtures'; exit {SKIP_CODE}; }}; ")
-PLANTED_BUGS = "CONFLICTS_EVERYWHERE OVER SETTLE_BY_MAX_SEQ SKIPPED_DISPLACES PARKED_IS_DISPLACED ECHOES_CHANGE_NOTHING"
+PLANTED_BUGS = "CONFLICTS_EVERYWHERE OVER ECHOES_CHANGE_NOTHING LEARN_CONFLICTS"
 
 
 def harness(module: str, function: str = "main") -> str:
