@@ -35,8 +35,7 @@ import java.util.function.Consumer;
 /**
  * One apply transaction: rows, position and all bookkeeping become visible together or not at all.
  * Confined to the applier thread. The methods, and those of {@link ReplicaRow}, are the primitives
- * of docs/internals/protocol.md#apply; which of them to call, and in which order, is the protocol's
- * decision.
+ * of docs/internals/protocol.md#apply; the state machine's rules decide which of them to call.
  */
 public final class ApplyTransaction implements AutoCloseable {
   /** A renumbering so soon after a change of its table is blamed on that. */
@@ -114,7 +113,7 @@ public final class ApplyTransaction implements AutoCloseable {
     return table == null ? new RowWithoutTable(rows, image) : TableRow.of(rows, table, image, fit);
   }
 
-  /** These rows of another node are about to be written; a store may prepare for many. */
+  /** These rows of another node are about to be written; many of one table suspend its triggers. */
   public void expect(List<RowImage> images) {
     if (!images.isEmpty()) {
       side.merging().foreignWrite();
@@ -134,7 +133,7 @@ public final class ApplyTransaction implements AutoCloseable {
 
   /**
    * These rows are about to be {@linkplain ReplicaRow#write written}, whatever becomes of the
-   * others. A store may write some of them now, together.
+   * others. Some of them may be written now, together.
    */
   public void writeAhead(List<ReplicaRow> plain) {
     if (side.watcher() == null) { // else each row is read before it is written
@@ -379,9 +378,7 @@ public final class ApplyTransaction implements AutoCloseable {
     open.run("forget old writers", () -> side.books().forgetWritersBelow(start));
   }
 
-  /**
-   * Forgets all writer entries, also those that a store keeps beyond the window for lagging nodes.
-   */
+  /** Forgets all writer entries, also those that are kept beyond the window for lagging nodes. */
   public void forgetWriters() {
     writers.clear();
     open.run("forget all writers", side.books()::forgetAllWriters);

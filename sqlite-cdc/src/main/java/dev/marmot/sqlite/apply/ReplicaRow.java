@@ -13,9 +13,9 @@ import java.util.OptionalLong;
  * and the key are looked up once, when the transaction gives it out. Belongs to the transaction and
  * its thread.
  *
- * <p>{@link #vacate}, {@link #colliders} and {@link #delete} throw {@code RowRefusedException}
- * where SQLite refuses them for what the row holds; nothing of that call is done then, and the
- * transaction goes on.
+ * <p>{@link #vacate}, {@link #colliders} and {@link #delete} throw {@link
+ * dev.marmot.sqlite.RowRefusedException} where SQLite refuses them for what the row holds; nothing
+ * of that call is done then, and the transaction goes on.
  */
 public abstract sealed class ReplicaRow permits TableRow, RowWithoutTable {
   final RowContext in;
@@ -48,7 +48,7 @@ public abstract sealed class ReplicaRow permits TableRow, RowWithoutTable {
     open.run("forget a skipped key", () -> in.kept().skipped().remove(key));
   }
 
-  /** A tombstone when it has no row there; empty when that is not known. */
+  /** What the order log has under a pending key: a tombstone if it has no row, empty if unknown. */
   public final Optional<RowImage> hidden() {
     return open.get("read shadowed rows", () -> in.kept().hidden().get(key));
   }
@@ -185,10 +185,7 @@ public abstract sealed class ReplicaRow permits TableRow, RowWithoutTable {
   }
 
   /** Like {@link #moveTo}, for a row of {@link ApplyTransaction#followKeys}. */
-  public void rekey(RowImage there) {
-    throw new UnsupportedOperationException(
-        "cannot change a key: this store has no references in keys");
-  }
+  public abstract void rekey(RowImage there);
 
   /** Sends what this transaction leaves under the key, as if the application had written it. */
   public void send() {}

@@ -71,4 +71,7 @@ final class RowWithoutTable extends ReplicaRow {
 
   @Override
   public void moveTo(RowImage there, long covered) {}
+
+  @Override
+  public void rekey(RowImage there) {}
 }

@@ -41,8 +41,8 @@ import java.util.function.LongFunction;
 
 /**
  * Takes a snapshot into the live file, in one transaction (docs/internals/protocol.md#install, the
- * receiver's part). Confined to the applier thread. The methods are primitives; what is kept,
- * skipped and logged is the protocol's decision.
+ * receiver's part). Confined to the applier thread. The methods are primitives; the state machine's
+ * rules decide what is kept, skipped and logged.
  */
 public final class InstallTransaction implements AutoCloseable {
   private final WriteSide side;
@@ -149,7 +149,7 @@ public final class InstallTransaction implements AutoCloseable {
     transaction.run("read the pending keys", () -> pending.forEach(visitor));
   }
 
-  /** An empty list that lasts as long as this installation. Only where {@link #rows} is present. */
+  /** An empty list that lasts as long as this installation. */
   public RowList newList() {
     transaction.run("create a temporary file", () -> lists.add(new ScratchRows()));
     return lists.get(lists.size() - 1);
@@ -322,7 +322,7 @@ public final class InstallTransaction implements AutoCloseable {
         });
   }
 
-  /** The same transaction, for single rows. Empty for a store that cannot merge. */
+  /** The same transaction, for single rows. */
   public ApplyTransaction rows() {
     return transaction;
   }
