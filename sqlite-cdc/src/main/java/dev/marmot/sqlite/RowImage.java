@@ -9,13 +9,12 @@ import java.util.function.UnaryOperator;
  *
  * @param key values of the key columns (or the rowid), as stored in the row
  * @param values parallel to {@code shape.columns()}; empty for a tombstone
- * @param over the origin had kept a foreign image away from this key (pending or parked), so it has
- *     not seen it: the row counts as concurrent with whatever stands there
+ * @param over the origin had kept a foreign image away from this key (pending or deferred), so it
+ *     has not seen it: the row counts as concurrent with whatever stands there
  * @param keyHash hash of the table's name and the canonical key, the same on every node
  * @param inserted where it was written, the row was new: its first change since the last capture
  *     was an INSERT. SQLite tells triggers no difference between INSERT and REPLACE of a row
- * @param resent no application wrote it since the last capture: Marmot sends a row that was there,
- *     or a {@linkplain #isRepair repair}
+ * @param resent no application wrote it since the last capture: Marmot sends a row that was there
  * @param movable SQLite chose its key when it was inserted since the last capture: if another node
  *     has given the key, too, the row gets another one
  * @param originRowid its rowid in the file of a single writer, where the table has another key;

@@ -3,7 +3,6 @@ package dev.marmot.sqlite.apply;
 import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.bookkeeping.ChangeLog;
-import dev.marmot.sqlite.bookkeeping.SchemaTracker;
 import dev.marmot.sqlite.db.CastQuery;
 import dev.marmot.sqlite.document.DocumentHashes;
 import dev.marmot.sqlite.hooks.HookSql;
@@ -22,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * to the applier thread.
  */
 final class LoggedAgain {
-  private final SchemaTracker<?> tracker;
+
   private final List<Row> rows = new ArrayList<>();
 
   private final Set<Row> documents = new HashSet<>();
@@ -47,10 +46,6 @@ final class LoggedAgain {
       return HookSql.OWN_MARK;
     }
     return merged.find(row.key()) == null ? HookSql.DELETE_MARK : HookSql.MARK;
-  }
-
-  LoggedAgain(SchemaTracker<?> tracker) {
-    this.tracker = tracker;
   }
 
   void begin() {

@@ -94,8 +94,7 @@ public final class MergeState {
     this.memory = memory;
     this.tracker = tracker;
     this.options = options;
-    this.committed =
-        memory.meta(MergePolicy.KEY).map(MergePolicy::parse).orElse(MergePolicy.OVERWRITE);
+    this.committed = memory.meta(MergePolicy.KEY).map(MergePolicy::parse).orElse(MergePolicy.MERGE);
     this.policy = committed;
     this.committedPhase = memory.phase();
     this.phase = committedPhase;

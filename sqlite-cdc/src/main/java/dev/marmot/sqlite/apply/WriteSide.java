@@ -96,7 +96,7 @@ public final class WriteSide implements AutoCloseable {
             replicating,
             options.schema().isPresent());
     this.images = new FittedImages(tracker, options);
-    this.again = new LoggedAgain(tracker);
+    this.again = new LoggedAgain();
     this.merging = new MergeState(connection, memory, tracker, options);
 
     this.beginImmediate = new Query(connection, "BEGIN IMMEDIATE");

@@ -1,6 +1,5 @@
 package dev.marmot.sqlite.doctor;
 
-import dev.marmot.sqlite.db.OwnTable;
 import dev.marmot.sqlite.doctor.Report.Topic;
 import dev.marmot.sqlite.patch.ColumnTies;
 import dev.marmot.sqlite.patch.MergePolicy;
@@ -39,9 +38,9 @@ record CounterCheck(Connection connection, MergePolicy policy, Findings findings
 
   /** A file that Marmot has not seen gets the policy of a new cluster. */
   static CounterCheck of(Connection connection, Findings findings) throws SQLException {
-    MergePolicy otherwise =
-        OwnTable.STATE.exists(connection) ? MergePolicy.OVERWRITE : MergePolicy.MERGE;
-    return new CounterCheck(connection, MergePolicy.load(connection).orElse(otherwise), findings);
+
+    return new CounterCheck(
+        connection, MergePolicy.load(connection).orElse(MergePolicy.MERGE), findings);
   }
 
   void trigger(TableSchema table, UserTrigger trigger) {

@@ -376,7 +376,7 @@ public final class InstallTransaction implements AutoCloseable {
         () -> {
           Optional<MergePolicy> policy = MergePolicy.load(differences.reading());
           if (policy.isPresent() || MergePolicy.load(side.connection()).isPresent()) {
-            side.merging().changePolicy(policy.orElse(MergePolicy.OVERWRITE));
+            side.merging().changePolicy(policy.orElse(MergePolicy.MERGE));
           }
           side.merging()
               .changePhase(

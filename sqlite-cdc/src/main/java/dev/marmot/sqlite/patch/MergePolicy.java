@@ -23,8 +23,8 @@ public record MergePolicy(long version, List<PolicyRule> rules) {
   /** The key in {@code __marmot_meta}. Snapshots keep it. */
   public static final String KEY = "merge_policy";
 
-  /** Of a cluster that an earlier release has created. */
-  public static final MergePolicy OVERWRITE = parse("0 overwrite *");
+  /** Takes the place of a rule for all tables that is removed. */
+  private static final PolicyRule OVERWRITE = PolicyRule.parse("overwrite *").get(0);
 
   /** Of a new cluster. */
   public static final MergePolicy MERGE = parse("0 merge *");
@@ -61,8 +61,8 @@ public record MergePolicy(long version, List<PolicyRule> rules) {
       next.removeIf(other -> other.equals(rule) || other.excludes(rule));
       next.add(rule);
     }
-    if (next.stream().noneMatch(OVERWRITE.rules.get(0)::excludes)) {
-      next.addAll(OVERWRITE.rules);
+    if (next.stream().noneMatch(OVERWRITE::excludes)) {
+      next.add(OVERWRITE);
     }
     next.sort(Comparator.comparing(PolicyRule::kind).thenComparing(PolicyRule::toString));
     return new MergePolicy(version + 1, next);

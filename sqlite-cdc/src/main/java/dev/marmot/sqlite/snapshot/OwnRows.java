@@ -44,7 +44,7 @@ final class OwnRows implements AutoCloseable {
         new LoggedWrites(
             LogView.of(null, connection, copy.changeLog(), copy.tables().schema()),
             state,
-            MergePolicy.load(connection).orElse(MergePolicy.OVERWRITE),
+            MergePolicy.load(connection).orElse(MergePolicy.MERGE),
             options);
   }
 

@@ -59,7 +59,7 @@ class MergePolicyTest {
   @Test
   void ruleForATable_beatsTheOneForAll() {
     MergePolicy most = with(MergePolicy.MERGE, "overwrite Cache; counter cache.*");
-    MergePolicy one = with(MergePolicy.OVERWRITE, "merge users");
+    MergePolicy one = with(MergePolicy.MERGE, "overwrite *; merge users");
 
     assertThat(List.of(most.merges("users"), most.merges("cache"), most.counts("cache", "n")))
         .containsExactly(true, false, false);

@@ -15,7 +15,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -95,7 +94,7 @@ public final class SettingsWatch implements AutoCloseable {
   /** Another founder may have the same rows without the backup's policy. */
   private void orderRestoredPolicy(Consumer<Fence> propose) {
     MergePolicy first = policy.get();
-    if (first.version() == 0 && !Set.of(MergePolicy.MERGE, MergePolicy.OVERWRITE).contains(first)) {
+    if (first.version() == 0 && !first.equals(MergePolicy.MERGE)) {
       propose.accept(
           Fence.newBuilder()
               .setId(UUID.randomUUID().toString())

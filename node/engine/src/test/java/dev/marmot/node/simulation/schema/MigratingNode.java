@@ -94,7 +94,7 @@ final class MigratingNode implements AutoCloseable {
   private FormerSender sender = new FormerSender(() -> false);
 
   private ProtocolRules rules = ProtocolRules.ALL;
-  private MergePolicy firstPolicy = MergePolicy.OVERWRITE;
+  private MergePolicy firstPolicy = MergePolicy.MERGE;
   private UnaryOperator<StoreOptions> configured = UnaryOperator.identity();
   private @Nullable Life life;
 
