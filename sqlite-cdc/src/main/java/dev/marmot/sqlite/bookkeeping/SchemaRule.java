@@ -23,8 +23,6 @@ public enum SchemaRule {
 
   /** Of two that changed a table differently, the later one sends all its rows. */
   LATER_AUTHOR_SENDS_ALL,
-  /** So does a node that takes a UNIQUE rule away while others write. */
-  LOOSER_AUTHOR_SENDS_ALL,
   /** A migration in several transactions is adopted when it is over. */
   QUIET_TIME,
   /** No row is applied until then. */

@@ -2,7 +2,6 @@ package dev.marmot.sqlite.ddl.apply;
 
 import dev.marmot.proto.v1.SchemaPart;
 import dev.marmot.sqlite.OrderedSchema;
-import dev.marmot.sqlite.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.bookkeeping.SchemaRule;
 import dev.marmot.sqlite.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.codec.SchemaCodec;
@@ -15,7 +14,6 @@ import dev.marmot.sqlite.ddl.model.SchemaConflict;
 import dev.marmot.sqlite.ddl.model.SchemaMerge;
 import dev.marmot.sqlite.ddl.model.SchemaMerge.Merged;
 import dev.marmot.sqlite.ddl.model.SchemaWords;
-import dev.marmot.sqlite.ddl.model.UniqueRules;
 import dev.marmot.sqlite.ddl.state.Header;
 import dev.marmot.sqlite.ddl.state.KnownFile;
 import dev.marmot.sqlite.ddl.state.MissingObjects;
@@ -96,14 +94,9 @@ final class SchemaFollower {
         SchemaHistory.add(connection, options.clock(), change, SchemaWords.of(next, ordered));
         keep(merged.conflicts(), next, change);
       }
-      if (known.pending().stream().anyMatch(own -> own.id() == next.id())) {
-        if (options.keeps(SchemaRule.LATER_AUTHOR_SENDS_ALL)) {
-          differing.addAll(SchemaMerge.changedByBoth(next, ordered));
-        }
-        if (options.keeps(SchemaRule.LOOSER_AUTHOR_SENDS_ALL)
-            && othersWrote(next.seen(), change.origin())) {
-          differing.addAll(UniqueRules.looser(merged.schema(), ordered));
-        }
+      if (options.keeps(SchemaRule.LATER_AUTHOR_SENDS_ALL)
+          && known.pending().stream().anyMatch(own -> own.id() == next.id())) {
+        differing.addAll(SchemaMerge.changedByBoth(next, ordered));
       }
       ordered = merged.schema();
     }
@@ -114,12 +107,6 @@ final class SchemaFollower {
       sendAll(now.numbers().getOrDefault(id, 0L));
     }
     return now;
-  }
-
-  /** Whether rows of others were ordered after this position. */
-  private boolean othersWrote(long after, int self) throws SQLException {
-    return Bookkeeping.writers(connection).stream()
-        .anyMatch(writer -> writer.position() > after && writer.origin() != self);
   }
 
   private void keep(List<SchemaConflict> conflicts, SchemaChange by, OrderedSchema change)

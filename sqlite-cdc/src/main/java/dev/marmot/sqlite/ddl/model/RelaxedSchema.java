@@ -29,7 +29,7 @@ public final class RelaxedSchema {
       MigratedTable was = before.tables().get(id);
       MigratedTable table = schema.tables().get(id);
       if (was != null && table != null) {
-        TableText text = UniqueRules.withoutNew(table, was, before);
+        TableText text = UniqueRules.withoutNew(table, was);
         String sql = (text.strict() && !staysStrict(was, table) ? text.lenient() : text).sql();
         relaxed.put(id, new MigratedTable(id, table.name(), sql, table.columns(), table.key()));
         objects.removeIf(

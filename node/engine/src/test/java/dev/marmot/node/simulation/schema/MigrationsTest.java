@@ -80,6 +80,45 @@ final class MigrationsTest {
                 "3 reads SELECT a FROM p ORDER BY id => one"));
   }
 
+  @Test
+  void indexThatIsDroppedMeanwhile_decidesTheSameOnAllNodes() throws Exception {
+    new MigrationsTrial(1)
+        .play(
+            directory,
+            List.of(
+                "1 runs CREATE UNIQUE INDEX u ON p(a)",
+                "rest",
+                "3 runs INSERT INTO p(id, a) VALUES(3, 'same')",
+                "3 sends",
+                "2 runs INSERT INTO p(id, a) VALUES(2, 'same')",
+                "2 sends",
+                "1 runs DROP INDEX u",
+                "rest",
+                "1 reads SELECT id FROM p => 3"));
+  }
+
+  /** The history omits the long value, so the update cannot be undone. */
+  @Test
+  void rejectedDuplicate_isStoredOnceItsIndexIsDropped() throws Exception {
+    new MigrationsTrial(1)
+        .play(
+            directory,
+            List.of(
+                "1 runs INSERT INTO p(id, a) VALUES(1, 'same'), (2, hex(zeroblob(600)))",
+                "rest",
+                "2 runs UPDATE p SET a = 'same' WHERE id = 2",
+                "2 sends",
+                "3 runs CREATE UNIQUE INDEX u ON p(a)",
+                "3 sends",
+                "rest",
+                "3 reads SELECT count(*) FROM __marmot_held => 1",
+                "2 runs UPDATE p SET b = 'concurrent' WHERE id = 1",
+                "2 sends",
+                "1 runs DROP INDEX u",
+                "rest",
+                "3 reads SELECT a FROM p => same same"));
+  }
+
   /** When schedules change, these seeds have to be searched again. */
   @ParameterizedTest
   @CsvSource({

@@ -2,6 +2,8 @@ package dev.marmot.node.simulation.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.marmot.raft.file.FileTrees;
+import dev.marmot.sqlite.ChecksumMismatchException;
 import dev.marmot.sqlite.LoggedConflict;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.bookkeeping.SchemaPace;
@@ -162,6 +164,8 @@ final class MigrationsTrial {
       }
       case "starts" -> node.start();
       case "stops" -> node.kill();
+      case "loses" -> FileTrees.delete(node.mirrorDirectory());
+      case "declares" -> node.changePolicy(words[2]);
       case "dies" -> node.killAt(Integer.parseInt(words[2]));
       case "reads" -> {
         String[] sides = words[2].split(" => ", -1);
@@ -196,7 +200,7 @@ final class MigrationsTrial {
       course.run();
       rest();
       check();
-      new FeedCheck(place, logs).check(nodes.get(0).application.content(), random);
+      checkFeed(place);
     } finally {
       for (MigratingNode node : nodes) {
         node.close();
@@ -312,6 +316,15 @@ final class MigrationsTrial {
     known.addAll(told);
     for (MigratingNode node : nodes) {
       assertThat(known).as("rows of node " + node.id).containsAll(node.application.inserted);
+    }
+  }
+
+  /** A node replaces a mirror that fails a checksum, so only this replay of the log shows that. */
+  private void checkFeed(Path place) throws Exception {
+    try {
+      new FeedCheck(place, logs).check(nodes.get(0).application.content(), random);
+    } catch (ChecksumMismatchException e) {
+      throw new AssertionError("the mirror: " + e.getMessage(), e);
     }
   }
 

@@ -38,9 +38,6 @@ final class WholeTransactionsTest {
   private static final String SCHEMA =
       "SELECT rowid||' '||sql FROM sqlite_schema UNION ALL SELECT * FROM pragma_schema_version";
 
-  /** Only the writer window tells what a whole row replaces; a patch has its former values. */
-  private static final String WHOLE_ROWS = "overwrite t1";
-
   @TempDir Path directory;
 
   @Test
@@ -266,11 +263,12 @@ final class WholeTransactionsTest {
     }
   }
 
+  /** Only the writer window tells what a delete had not seen; a patch has its former values. */
   private void overflow(Set<Rule> leftOut) throws Exception {
-    try (Cluster cluster = new Cluster(1, 5 * WINDOW, leftOut, WHOLE_ROWS)) {
+    try (Cluster cluster = new Cluster(1, 5 * WINDOW, leftOut)) {
       cluster.write(1, "UPDATE t1 SET round=1");
       cluster.order(1);
-      cluster.write(2, "UPDATE t1 SET round=2 WHERE id=" + 5 * WINDOW);
+      cluster.write(2, "DELETE FROM t1 WHERE id=" + 5 * WINDOW);
       cluster.order(2);
       cluster.rest();
 
@@ -279,11 +277,12 @@ final class WholeTransactionsTest {
     }
   }
 
+  /** With a delete, for the same reason. */
   private void writeBehind(Set<Rule> leftOut) throws Exception {
-    try (Cluster cluster = new Cluster(1, 5 * WINDOW, leftOut, WHOLE_ROWS)) {
+    try (Cluster cluster = new Cluster(1, 5 * WINDOW, leftOut)) {
       cluster.write(1, "UPDATE t1 SET round=1");
       cluster.order(1);
-      cluster.write(1, "UPDATE t1 SET round=2 WHERE id=1");
+      cluster.write(1, "DELETE FROM t1 WHERE id=1");
       cluster.order(1);
       cluster.rest();
 
@@ -302,10 +301,6 @@ final class WholeTransactionsTest {
     private long now;
 
     Cluster(long seed, int rows, Set<Rule> leftOut) throws Exception {
-      this(seed, rows, leftOut, "");
-    }
-
-    Cluster(long seed, int rows, Set<Rule> leftOut, String policy) throws Exception {
       random = new Random(new SplittableRandom(seed).nextLong());
       Path place = Files.createTempDirectory(directory, "seed");
       plain = new SqlFile(place.resolve("plain.db"));
@@ -332,7 +327,7 @@ final class WholeTransactionsTest {
                 .without(leftOut)
                 .withKeyBlocks(TablePatterns.NONE, WINDOW, OptionalInt.empty())
                 .withWholeTransactions();
-        nodes.add(node.withMerging(policy, Set.of()));
+        nodes.add(node.merging(true));
         files.add(new SqlFile(file));
       }
       rest();
