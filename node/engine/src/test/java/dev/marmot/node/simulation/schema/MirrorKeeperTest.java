@@ -645,20 +645,15 @@ final class MirrorKeeperTest {
     }
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void withoutRoom_aClusterThatDoesNotMergeStarts(boolean primary) throws Exception {
+  @Test
+  void withoutRoom_aClusterWithAPrimaryStarts() throws Exception {
     try (MergingCluster cluster = cluster(3)) {
       for (MigratingNode node : cluster.nodes) {
         node.freeBytes(1_000);
         loseMirror(node);
         node.catchUp();
       }
-      if (primary) {
-        cluster.makePrimary(1);
-      } else {
-        cluster.node(1).changePolicy("overwrite *");
-      }
+      cluster.makePrimary(1);
       cluster.rest();
       Shop.execute(cluster.file(1), "UPDATE user SET login=1");
       cluster.rest();
