@@ -205,7 +205,7 @@
                   <encoding>UTF-8</encoding>
                 </transformer>
                 <transformer implementation="org.apache.maven.plugins.shade.resource.ManifestResourceTransformer">
-                  <mainClass>dev.marmot.node.cli.Main</mainClass>
+                  <mainClass>dev.marmot.node.control.cli.Main</mainClass>
                   <manifestEntries>
                     <Implementation-Title>Marmot</Implementation-Title>
                     <Implementation-Version>${project.version}</Implementation-Version>

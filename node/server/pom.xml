@@ -241,7 +241,7 @@
             <configuration>
               <target>
                 <property name="sources" value="${project.build.directory}/identity/sources"/>
-                <property name="package" value="${project.build.outputDirectory}/dev/marmot/node/start"/>
+                <property name="package" value="${project.build.outputDirectory}/dev/marmot/node/cluster/start"/>
                 <concat binary="true" destfile="${sources}">
                   <sort>
                     <fileset dir="${project.basedir}/../..">

@@ -7,21 +7,21 @@
 
   <appender name="TEXT" class="ConsoleAppender">
     <target>System.err</target>
-    <filter class="dev.marmot.node.cli.RatisRetryFilter"/>
+    <filter class="dev.marmot.node.control.cli.RatisRetryFilter"/>
     <encoder class="LayoutWrappingEncoder">
       <charset>UTF-8</charset>
-      <layout class="dev.marmot.node.cli.LogLayout">
+      <layout class="dev.marmot.node.control.cli.LogLayout">
         <pattern>%d{HH:mm:ss.SSS} %-5level %logger{0} %msg %kvp%nopex</pattern>
       </layout>
     </encoder>
   </appender>
 
-  <appender name="EVENTS" class="dev.marmot.node.cli.EventAppender"/>
+  <appender name="EVENTS" class="dev.marmot.node.control.cli.EventAppender"/>
 
   <appender name="JSON" class="ConsoleAppender">
     <target>System.err</target>
-    <filter class="dev.marmot.node.cli.RatisRetryFilter"/>
-    <encoder class="dev.marmot.node.cli.LogLayout$Json">
+    <filter class="dev.marmot.node.control.cli.RatisRetryFilter"/>
+    <encoder class="dev.marmot.node.control.cli.LogLayout$Json">
       <withContext>false</withContext>
       <withSequenceNumber>false</withSequenceNumber>
       <withNanoseconds>false</withNanoseconds>

@@ -10,19 +10,36 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import dev.marmot.directory.DirectoryReplica;
-import dev.marmot.node.cli.Main;
+import dev.marmot.node.control.cli.Main;
 import dev.marmot.node.replication.Replicator;
 import dev.marmot.raft.LogId;
 import dev.marmot.sqlite.RowKey;
 import java.net.URL;
 import java.nio.channels.FileChannel;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Which part may know which. */
 class ArchitectureTest {
   private static final JavaClasses MARMOT = marmot();
+
+  /**
+   * The references that point to a higher room. Remove entries, and add none: move the class, or
+   * pass in what it needs.
+   */
+  private static final List<String> UPWARD =
+      List.of(
+          "StartFile -> FromStore",
+          "FeedConfig -> Archive",
+          "FeedOptions -> Archive",
+          "FeedOptions -> KeepPolicy",
+          "FeedOptions -> ObjectStore",
+          "FeedOptions -> Packing",
+          "StoreConfig -> Archive",
+          "StoreConfig -> KeepPolicy");
 
   /** Libraries are named, not read: reading them takes most of a minute. */
   private static JavaClasses marmot() {
@@ -48,7 +65,36 @@ class ArchitectureTest {
   @Test
   void allModules_areRead() {
     assertThat(MARMOT.stream().map(JavaClass::getPackageName))
-        .contains("dev.marmot.node.cli", "dev.marmot.raft", "dev.marmot.sqlite.sample");
+        .contains(
+            "dev.marmot.node.control.cli", "dev.marmot.raft", "dev.marmot.sqlite.control.sample");
+  }
+
+  @Test
+  void references_pointDownwards() {
+    Set<String> upward = new TreeSet<>();
+    for (JavaClass from : MARMOT) {
+      Room room = Room.of(from);
+      from.getDirectDependenciesFromSelf().stream()
+          .map(dependency -> dependency.getTargetClass().getBaseComponentType())
+          .filter(to -> MARMOT.contain(to.getName()) && Room.of(to).compareTo(room) > 0)
+          .forEach(to -> upward.add(topLevelName(from) + " -> " + topLevelName(to)));
+    }
+    assertThat(upward).containsExactlyInAnyOrderElementsOf(UPWARD);
+  }
+
+  private static String topLevelName(JavaClass type) {
+    return type.getName().replaceAll(".*\\.|\\$.*", "");
+  }
+
+  @Test
+  void upgrade_isKnownToTheWiringOnly() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackages("dev.marmot.node", "dev.marmot.*.upgrade")
+        .should()
+        .dependOnClassesThat()
+        .resideInAPackage("dev.marmot.*.upgrade")
+        .check(MARMOT);
   }
 
   @Test
@@ -97,10 +143,10 @@ class ArchitectureTest {
   void commandLine_isKnownToNobody() {
     noClasses()
         .that()
-        .resideOutsideOfPackage("dev.marmot.node.cli..")
+        .resideOutsideOfPackage("dev.marmot.node.control.cli..")
         .should()
         .dependOnClassesThat()
-        .resideInAPackage("dev.marmot.node.cli..")
+        .resideInAPackage("dev.marmot.node.control.cli..")
         .check(MARMOT);
   }
 
@@ -109,12 +155,14 @@ class ArchitectureTest {
     noClasses()
         .that()
         .resideInAPackage("dev.marmot.node.replication..")
+        .and()
+        .resideOutsideOfPackage("dev.marmot.node.replication.mirror") // runs beside the protocol
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage(
             "dev.marmot.raft.ratis..",
-            "dev.marmot.sqlite.db..",
-            "dev.marmot.sqlite.store..",
+            "dev.marmot.sqlite.file.db..",
+            "dev.marmot.sqlite.machine.store..",
             "dev.marmot.node.control..")
         .allowEmptyShould(true)
         .check(MARMOT);
@@ -133,9 +181,9 @@ class ArchitectureTest {
   void electionProxyAndSupervisor_knowNeitherKindOfReplica() {
     for (String part : List.of("primary", "proxy", "exec")) {
       forbid(
-          "dev.marmot.node." + part,
+          "dev.marmot.node.failover." + part,
           "dev.marmot.directory",
-          "dev.marmot.node.(database|directory)",
+          "dev.marmot.node.database",
           "dev.marmot.node.replication.(origin|order|apply|retention)",
           "dev.marmot.sqlite.*..");
     }
@@ -145,13 +193,13 @@ class ArchitectureTest {
   @Test
   void steps_doNotReachOver() {
     String sqlite = "dev.marmot.sqlite.";
-    forbid(sqlite + "db", sqlite + "schema..", sqlite + "hooks..", sqlite + "bookkeeping..");
-    forbid(sqlite + "kept", sqlite + "apply..", sqlite + "capture..", sqlite + "content..");
-    forbid(sqlite + "apply", sqlite + "capture..", sqlite + "snapshot..", sqlite + "install..");
-    forbid(sqlite + "capture", sqlite + "snapshot..", sqlite + "install..", sqlite + "content..");
-    forbid(sqlite + "ddl..", sqlite + "apply..", sqlite + "capture..", sqlite + "install..");
-    forbid(sqlite + "ddl.capture", sqlite + "ddl.apply");
-    forbid(sqlite + "ddl.apply", sqlite + "ddl.capture");
+    forbid(sqlite + "file.db", sqlite + "schema", sqlite + "file.(triggers|bookkeeping)");
+    forbid(sqlite + "file.kept", sqlite + "file.content");
+    forbid(sqlite + "apply", sqlite + "capture", sqlite + "apply.(snapshot|install)");
+    forbid(sqlite + "capture", sqlite + "file.content");
+    forbid(sqlite + "migration..", sqlite + "capture");
+    forbid(sqlite + "migration.capture", sqlite + "migration.apply");
+    forbid(sqlite + "migration.apply", sqlite + "migration.capture");
     String replication = "dev.marmot.node.replication.";
     forbid(replication + "order", "dev.marmot.node.replication.(origin|apply|retention)..");
     forbid(replication + "apply", replication + "origin..", replication + "retention..");

@@ -1,6 +1,6 @@
 package dev.marmot.node;
 
-import dev.marmot.node.peer.PeerWatch;
+import dev.marmot.node.cluster.peer.PeerWatch;
 import dev.marmot.raft.RemovedException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;

@@ -1,13 +1,13 @@
 package dev.marmot.node;
 
+import dev.marmot.node.cluster.identity.NodeDirectory;
+import dev.marmot.node.cluster.start.Startup.Prepared;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.NodeConfig.SchemaMode;
-import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.node.replication.Replicator;
 import dev.marmot.node.replication.SchemaHold;
 import dev.marmot.node.replication.apply.ApplierOptions;
 import dev.marmot.node.replication.origin.OriginOptions;
-import dev.marmot.node.start.Startup.Prepared;
 import dev.marmot.node.upgrade.StoredEntries;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.PeerHandler;

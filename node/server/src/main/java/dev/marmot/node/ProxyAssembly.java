@@ -2,10 +2,10 @@ package dev.marmot.node;
 
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.ProxyConfig;
-import dev.marmot.node.metrics.Meters;
-import dev.marmot.node.primary.WriteAccess;
-import dev.marmot.node.proxy.HttpProxy;
-import dev.marmot.node.proxy.Upstream;
+import dev.marmot.node.control.metrics.Meters;
+import dev.marmot.node.failover.primary.WriteAccess;
+import dev.marmot.node.failover.proxy.HttpProxy;
+import dev.marmot.node.failover.proxy.Upstream;
 import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.proto.v1.ProxySummary;
 import dev.marmot.raft.PeerHandler;

@@ -1,6 +1,6 @@
 package dev.marmot.node;
 
-import dev.marmot.node.control.ControlPlane;
+import dev.marmot.node.control.api.ControlPlane;
 
 /** A node that was started. Implementations are thread-safe. */
 public interface RunningNode extends AutoCloseable {

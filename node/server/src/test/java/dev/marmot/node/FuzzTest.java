@@ -3,10 +3,10 @@ package dev.marmot.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.marmot.node.common.trust.Users;
 import dev.marmot.node.config.ConfigFile;
 import dev.marmot.node.config.InvalidConfigException;
 import dev.marmot.node.config.NodeConfigLoader;
-import dev.marmot.node.trust.Users;
 import dev.marmot.sqlite.schema.SqlTokens;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -2,8 +2,8 @@ package dev.marmot.sqlite.apply;
 
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
-import dev.marmot.sqlite.ddl.model.FileSchema;
-import dev.marmot.sqlite.ddl.model.MigratedTable;
+import dev.marmot.sqlite.file.ddl.FileSchema;
+import dev.marmot.sqlite.file.ddl.MigratedTable;
 import dev.marmot.sqlite.schema.NameIds;
 import java.util.ArrayList;
 import java.util.List;

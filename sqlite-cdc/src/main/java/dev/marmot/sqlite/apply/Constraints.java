@@ -4,7 +4,7 @@ import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.apply.Constraints.Collision;
 import dev.marmot.sqlite.apply.DeclaredForeignKeys.Declared;
-import dev.marmot.sqlite.table.RowReader.StoredRow;
+import dev.marmot.sqlite.file.table.RowReader.StoredRow;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

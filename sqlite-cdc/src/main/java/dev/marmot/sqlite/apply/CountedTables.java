@@ -1,8 +1,8 @@
 package dev.marmot.sqlite.apply;
 
-import dev.marmot.sqlite.bookkeeping.SchemaTracker;
+import dev.marmot.sqlite.file.bookkeeping.SchemaTracker;
+import dev.marmot.sqlite.file.table.TableSet;
 import dev.marmot.sqlite.schema.Autoincrement;
-import dev.marmot.sqlite.table.TableSet;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;

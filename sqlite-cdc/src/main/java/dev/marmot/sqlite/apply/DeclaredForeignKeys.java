@@ -1,14 +1,14 @@
 package dev.marmot.sqlite.apply;
 
 import dev.marmot.sqlite.SqliteValue;
-import dev.marmot.sqlite.db.CastQuery;
-import dev.marmot.sqlite.db.Query;
+import dev.marmot.sqlite.file.db.CastQuery;
+import dev.marmot.sqlite.file.db.Query;
+import dev.marmot.sqlite.file.table.RowReader;
+import dev.marmot.sqlite.file.table.TableSet;
 import dev.marmot.sqlite.schema.ForeignKey;
 import dev.marmot.sqlite.schema.ForeignKey.Column;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
-import dev.marmot.sqlite.table.RowReader;
-import dev.marmot.sqlite.table.TableSet;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;

@@ -1,16 +1,16 @@
 package dev.marmot.sqlite.apply;
 
 import dev.marmot.sqlite.RowImage;
-import dev.marmot.sqlite.bookkeeping.StoreOptions;
-import dev.marmot.sqlite.db.SqliteReplicationException;
-import dev.marmot.sqlite.ddl.model.IdentifiedTables;
-import dev.marmot.sqlite.ddl.state.SchemaMemory;
+import dev.marmot.sqlite.file.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.file.db.SqliteReplicationException;
+import dev.marmot.sqlite.file.ddl.IdentifiedTables;
+import dev.marmot.sqlite.file.ddl.state.SchemaMemory;
+import dev.marmot.sqlite.file.table.RowReader;
+import dev.marmot.sqlite.file.table.RowReader.StoredRow;
+import dev.marmot.sqlite.file.table.TableSet;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.NameIds;
 import dev.marmot.sqlite.schema.TableSchema;
-import dev.marmot.sqlite.table.RowReader;
-import dev.marmot.sqlite.table.RowReader.StoredRow;
-import dev.marmot.sqlite.table.TableSet;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.HashMap;

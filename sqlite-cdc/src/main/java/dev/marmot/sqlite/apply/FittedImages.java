@@ -2,13 +2,13 @@ package dev.marmot.sqlite.apply;
 
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.TableShape;
-import dev.marmot.sqlite.bookkeeping.SchemaRule;
-import dev.marmot.sqlite.bookkeeping.SchemaTracker;
-import dev.marmot.sqlite.bookkeeping.StoreOptions;
-import dev.marmot.sqlite.ddl.model.FileSchema;
-import dev.marmot.sqlite.ddl.model.ImageFit;
+import dev.marmot.sqlite.file.bookkeeping.SchemaRule;
+import dev.marmot.sqlite.file.bookkeeping.SchemaTracker;
+import dev.marmot.sqlite.file.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.file.ddl.FileSchema;
+import dev.marmot.sqlite.file.ddl.ImageFit;
+import dev.marmot.sqlite.file.search.SearchIndex;
 import dev.marmot.sqlite.schema.NameIds;
-import dev.marmot.sqlite.search.SearchIndex;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 

@@ -2,11 +2,11 @@ package dev.marmot.sqlite.apply;
 
 import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.SqliteValue;
-import dev.marmot.sqlite.bookkeeping.ChangeLog;
-import dev.marmot.sqlite.db.CastQuery;
-import dev.marmot.sqlite.document.DocumentHashes;
-import dev.marmot.sqlite.hooks.HookSql;
-import dev.marmot.sqlite.hooks.StandbyTrigger;
+import dev.marmot.sqlite.file.bookkeeping.ChangeLog;
+import dev.marmot.sqlite.file.db.CastQuery;
+import dev.marmot.sqlite.file.document.DocumentHashes;
+import dev.marmot.sqlite.file.triggers.HookSql;
+import dev.marmot.sqlite.file.triggers.StandbyTrigger;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.Connection;
 import java.sql.SQLException;

@@ -1,10 +1,10 @@
 package dev.marmot.sqlite.apply;
 
 import dev.marmot.sqlite.RowImage;
-import dev.marmot.sqlite.ddl.apply.AppliedSchema;
-import dev.marmot.sqlite.ddl.apply.RemovedRows.LocalRow;
-import dev.marmot.sqlite.ddl.model.FileSchema;
-import dev.marmot.sqlite.ddl.model.MigratedTable;
+import dev.marmot.sqlite.file.ddl.FileSchema;
+import dev.marmot.sqlite.file.ddl.MigratedTable;
+import dev.marmot.sqlite.migration.apply.AppliedSchema;
+import dev.marmot.sqlite.migration.apply.RemovedRows.LocalRow;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

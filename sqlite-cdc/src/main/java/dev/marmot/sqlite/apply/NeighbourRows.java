@@ -1,6 +1,6 @@
 package dev.marmot.sqlite.apply;
 
-import dev.marmot.sqlite.codec.Slicer;
+import dev.marmot.sqlite.file.codec.Slicer;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -2,8 +2,8 @@ package dev.marmot.sqlite.apply;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.marmot.sqlite.RowRefusedException;
-import dev.marmot.sqlite.db.SqliteError;
-import dev.marmot.sqlite.db.SqliteReplicationException;
+import dev.marmot.sqlite.file.db.SqliteError;
+import dev.marmot.sqlite.file.db.SqliteReplicationException;
 import java.sql.SQLException;
 
 /**

@@ -1,13 +1,13 @@
 package dev.marmot.sqlite.apply;
 
 import dev.marmot.sqlite.SqliteValue;
-import dev.marmot.sqlite.bookkeeping.ChangeLog;
-import dev.marmot.sqlite.bookkeeping.SchemaTracker;
-import dev.marmot.sqlite.db.Query;
-import dev.marmot.sqlite.db.Statements;
-import dev.marmot.sqlite.db.Waiting;
-import dev.marmot.sqlite.table.RowReader;
-import dev.marmot.sqlite.table.TableSet;
+import dev.marmot.sqlite.file.bookkeeping.ChangeLog;
+import dev.marmot.sqlite.file.bookkeeping.SchemaTracker;
+import dev.marmot.sqlite.file.db.Query;
+import dev.marmot.sqlite.file.db.Statements;
+import dev.marmot.sqlite.file.db.Waiting;
+import dev.marmot.sqlite.file.table.RowReader;
+import dev.marmot.sqlite.file.table.TableSet;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;

@@ -1,9 +1,9 @@
 package dev.marmot.sqlite.apply;
 
-import dev.marmot.sqlite.db.SqliteReplicationException;
-import dev.marmot.sqlite.ddl.apply.AppliedSchema;
-import dev.marmot.sqlite.ddl.apply.SchemaTransaction;
-import dev.marmot.sqlite.search.IndexFollower;
+import dev.marmot.sqlite.file.db.SqliteReplicationException;
+import dev.marmot.sqlite.file.search.IndexFollower;
+import dev.marmot.sqlite.migration.apply.AppliedSchema;
+import dev.marmot.sqlite.migration.apply.SchemaTransaction;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Objects;

@@ -2,10 +2,10 @@ package dev.marmot.sqlite.apply;
 
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
-import dev.marmot.sqlite.db.Query;
+import dev.marmot.sqlite.file.db.Query;
+import dev.marmot.sqlite.file.table.RowReader;
+import dev.marmot.sqlite.file.table.RowReader.StoredRow;
 import dev.marmot.sqlite.schema.TableSchema;
-import dev.marmot.sqlite.table.RowReader;
-import dev.marmot.sqlite.table.RowReader.StoredRow;
 import java.sql.SQLException;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -3,10 +3,10 @@ package dev.marmot.sqlite.apply;
 import dev.marmot.proto.v1.KeyState;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
-import dev.marmot.sqlite.bookkeeping.SchemaTracker;
-import dev.marmot.sqlite.db.ApplicationTransactions;
-import dev.marmot.sqlite.db.SqliteError;
-import dev.marmot.sqlite.db.SqliteReplicationException;
+import dev.marmot.sqlite.file.bookkeeping.SchemaTracker;
+import dev.marmot.sqlite.file.db.ApplicationTransactions;
+import dev.marmot.sqlite.file.db.SqliteError;
+import dev.marmot.sqlite.file.db.SqliteReplicationException;
 import java.sql.Connection;
 import java.sql.SQLException;
 

@@ -1,7 +1,7 @@
 package dev.marmot.sqlite.apply;
 
-import dev.marmot.sqlite.kept.KeptRows;
-import dev.marmot.sqlite.table.RowsRead;
+import dev.marmot.sqlite.file.kept.KeptRows;
+import dev.marmot.sqlite.file.table.RowsRead;
 
 /**
  * What the rows of one apply transaction share. Confined to the applier thread.

@@ -1,10 +1,10 @@
 package dev.marmot.sqlite.apply;
 
-import dev.marmot.sqlite.db.CastQuery.Parameters;
+import dev.marmot.sqlite.file.db.CastQuery.Parameters;
+import dev.marmot.sqlite.file.table.RowReader;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.schema.TableSchema.KeyKind;
-import dev.marmot.sqlite.table.RowReader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;

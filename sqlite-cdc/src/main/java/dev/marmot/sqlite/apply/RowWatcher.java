@@ -1,8 +1,8 @@
 package dev.marmot.sqlite.apply;
 
 import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.file.table.RowReader.StoredRow;
 import dev.marmot.sqlite.schema.TableSchema;
-import dev.marmot.sqlite.table.RowReader.StoredRow;
 import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
 

@@ -1,10 +1,10 @@
 package dev.marmot.sqlite.apply;
 
 import dev.marmot.sqlite.SqliteValue;
-import dev.marmot.sqlite.db.CastQuery;
+import dev.marmot.sqlite.file.db.CastQuery;
+import dev.marmot.sqlite.file.table.RowReader;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
-import dev.marmot.sqlite.table.RowReader;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package dev.marmot.sqlite.apply;
 
-import dev.marmot.sqlite.bookkeeping.BookkeepingMemory;
-import dev.marmot.sqlite.settings.ClusterSettings;
+import dev.marmot.sqlite.file.bookkeeping.BookkeepingMemory;
+import dev.marmot.sqlite.file.settings.ClusterSettings;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;

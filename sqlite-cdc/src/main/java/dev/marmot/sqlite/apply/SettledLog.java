@@ -1,7 +1,7 @@
 package dev.marmot.sqlite.apply;
 
-import dev.marmot.sqlite.bookkeeping.SchemaTracker;
-import dev.marmot.sqlite.db.Waiting;
+import dev.marmot.sqlite.file.bookkeeping.SchemaTracker;
+import dev.marmot.sqlite.file.db.Waiting;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.concurrent.locks.LockSupport;

@@ -1,6 +1,6 @@
 package dev.marmot.sqlite.apply;
 
-import dev.marmot.sqlite.db.Query;
+import dev.marmot.sqlite.file.db.Query;
 import java.sql.Connection;
 import java.sql.SQLException;
 

@@ -1,9 +1,9 @@
 package dev.marmot.sqlite.apply;
 
-import dev.marmot.sqlite.db.Query;
-import dev.marmot.sqlite.db.SqliteError;
-import dev.marmot.sqlite.db.Statements;
-import dev.marmot.sqlite.document.DeleteFlags;
+import dev.marmot.sqlite.file.db.Query;
+import dev.marmot.sqlite.file.db.SqliteError;
+import dev.marmot.sqlite.file.db.Statements;
+import dev.marmot.sqlite.file.document.DeleteFlags;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.schema.TableSchema.UserTrigger;

@@ -1,16 +1,16 @@
 package dev.marmot.sqlite.apply;
 
 import dev.marmot.sqlite.SqliteValue;
-import dev.marmot.sqlite.db.CastQuery;
-import dev.marmot.sqlite.db.CastQuery.Parameters;
+import dev.marmot.sqlite.file.db.CastQuery;
+import dev.marmot.sqlite.file.db.CastQuery.Parameters;
+import dev.marmot.sqlite.file.table.Affinity;
+import dev.marmot.sqlite.file.table.RowReader;
+import dev.marmot.sqlite.file.table.RowReader.StoredRow;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.schema.TableSchema.UniqueIndex;
 import dev.marmot.sqlite.schema.TableSchema.UniqueIndex.Computed;
 import dev.marmot.sqlite.schema.TableSchema.UniqueIndex.Term;
-import dev.marmot.sqlite.table.Affinity;
-import dev.marmot.sqlite.table.RowReader;
-import dev.marmot.sqlite.table.RowReader.StoredRow;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 package dev.marmot.sqlite.apply;
 
 import dev.marmot.sqlite.RowKey;
-import dev.marmot.sqlite.table.RowReader.StoredRow;
-import dev.marmot.sqlite.table.RowsRead;
+import dev.marmot.sqlite.file.table.RowReader.StoredRow;
+import dev.marmot.sqlite.file.table.RowsRead;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,7 @@
 package dev.marmot.sqlite.apply;
 
 import com.sun.management.OperatingSystemMXBean;
-import dev.marmot.sqlite.db.Statements;
+import dev.marmot.sqlite.file.db.Statements;
 import java.lang.management.ManagementFactory;
 import java.sql.Connection;
 import java.sql.SQLException;

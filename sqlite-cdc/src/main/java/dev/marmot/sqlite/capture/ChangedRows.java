@@ -1,7 +1,7 @@
 package dev.marmot.sqlite.capture;
 
 import dev.marmot.sqlite.capture.CaptureTable.Changed;
-import dev.marmot.sqlite.table.RowReader.StoredRow;
+import dev.marmot.sqlite.file.table.RowReader.StoredRow;
 import java.sql.SQLException;
 import java.util.Arrays;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.marmot.sqlite.capture;
 
-import dev.marmot.sqlite.db.SqliteReplicationException;
+import dev.marmot.sqlite.file.db.SqliteReplicationException;
 import java.io.IOException;
 import java.nio.file.ClosedWatchServiceException;
 import java.nio.file.FileSystems;

@@ -1,11 +1,11 @@
 package dev.marmot.sqlite.capture;
 
 import dev.marmot.sqlite.RowImage.KeyOwnership;
-import dev.marmot.sqlite.bookkeeping.ChangeLog;
-import dev.marmot.sqlite.hooks.HookSql;
-import dev.marmot.sqlite.keys.Block;
-import dev.marmot.sqlite.keys.BlockRule;
-import dev.marmot.sqlite.keys.BlockTable;
+import dev.marmot.sqlite.file.bookkeeping.ChangeLog;
+import dev.marmot.sqlite.file.keys.Block;
+import dev.marmot.sqlite.file.keys.BlockRule;
+import dev.marmot.sqlite.file.keys.BlockTable;
+import dev.marmot.sqlite.file.triggers.HookSql;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.HashMap;

@@ -2,10 +2,10 @@ package dev.marmot.sqlite.capture;
 
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
-import dev.marmot.sqlite.bookkeeping.ChangeLog;
-import dev.marmot.sqlite.bookkeeping.SchemaTracker;
-import dev.marmot.sqlite.kept.KeptAway;
-import dev.marmot.sqlite.table.RowReader.StoredRow;
+import dev.marmot.sqlite.file.bookkeeping.ChangeLog;
+import dev.marmot.sqlite.file.bookkeeping.SchemaTracker;
+import dev.marmot.sqlite.file.kept.KeptAway;
+import dev.marmot.sqlite.file.table.RowReader.StoredRow;
 import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.List;

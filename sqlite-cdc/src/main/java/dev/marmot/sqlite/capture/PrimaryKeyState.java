@@ -2,10 +2,10 @@ package dev.marmot.sqlite.capture;
 
 import dev.marmot.proto.v1.KeyState;
 import dev.marmot.sqlite.RowImage;
-import dev.marmot.sqlite.bookkeeping.ChangeLog;
-import dev.marmot.sqlite.bookkeeping.SchemaTracker;
-import dev.marmot.sqlite.db.ApplicationTransactions;
-import dev.marmot.sqlite.db.Statements;
+import dev.marmot.sqlite.file.bookkeeping.ChangeLog;
+import dev.marmot.sqlite.file.bookkeeping.SchemaTracker;
+import dev.marmot.sqlite.file.db.ApplicationTransactions;
+import dev.marmot.sqlite.file.db.Statements;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import java.sql.Connection;
 import java.sql.SQLException;

@@ -1,9 +1,9 @@
 package dev.marmot.sqlite.capture;
 
-import dev.marmot.sqlite.db.Query;
-import dev.marmot.sqlite.db.Statements;
-import dev.marmot.sqlite.hooks.HookSql;
-import dev.marmot.sqlite.keys.SentRowids;
+import dev.marmot.sqlite.file.db.Query;
+import dev.marmot.sqlite.file.db.Statements;
+import dev.marmot.sqlite.file.keys.SentRowids;
+import dev.marmot.sqlite.file.triggers.HookSql;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;

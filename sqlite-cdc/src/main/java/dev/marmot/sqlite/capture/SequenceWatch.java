@@ -1,7 +1,7 @@
 package dev.marmot.sqlite.capture;
 
 import dev.marmot.sqlite.RowImage;
-import dev.marmot.sqlite.db.Query;
+import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.schema.Autoincrement;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import java.sql.Connection;

@@ -1,9 +1,9 @@
 package dev.marmot.sqlite.capture;
 
 import dev.marmot.sqlite.RowKey;
-import dev.marmot.sqlite.bookkeeping.ChangeLog;
-import dev.marmot.sqlite.db.Query;
-import dev.marmot.sqlite.kept.SkippedKeys;
+import dev.marmot.sqlite.file.bookkeeping.ChangeLog;
+import dev.marmot.sqlite.file.db.Query;
+import dev.marmot.sqlite.file.kept.SkippedKeys;
 import dev.marmot.sqlite.schema.CanonicalKey;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.TableSchema;

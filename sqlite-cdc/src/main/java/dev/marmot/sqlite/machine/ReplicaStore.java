@@ -5,8 +5,8 @@ import dev.marmot.sqlite.RolledBack;
 import dev.marmot.sqlite.Snapshot;
 import dev.marmot.sqlite.WriterEntry;
 import dev.marmot.sqlite.apply.ApplyTarget;
-import dev.marmot.sqlite.install.InstallTransaction;
-import dev.marmot.sqlite.snapshot.StagedReplica;
+import dev.marmot.sqlite.apply.install.InstallTransaction;
+import dev.marmot.sqlite.apply.snapshot.StagedReplica;
 import java.util.List;
 import java.util.Set;
 

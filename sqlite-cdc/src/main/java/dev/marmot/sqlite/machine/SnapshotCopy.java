@@ -9,7 +9,7 @@ import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.Snapshot;
 import dev.marmot.sqlite.StateMachine;
-import dev.marmot.sqlite.snapshot.StagedReplica;
+import dev.marmot.sqlite.apply.snapshot.StagedReplica;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashSet;

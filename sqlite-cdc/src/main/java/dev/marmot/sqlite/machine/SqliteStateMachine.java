@@ -10,7 +10,7 @@ import dev.marmot.sqlite.RolledBack;
 import dev.marmot.sqlite.Snapshot;
 import dev.marmot.sqlite.StateMachine;
 import dev.marmot.sqlite.apply.ApplyTransaction;
-import dev.marmot.sqlite.install.InstallTransaction;
+import dev.marmot.sqlite.apply.install.InstallTransaction;
 import dev.marmot.sqlite.mirror.WriterWindow;
 import java.util.List;
 import java.util.Optional;

@@ -7,7 +7,7 @@ import dev.marmot.sqlite.ProtocolRules;
 import dev.marmot.sqlite.ProtocolRules.Rule;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.WriterEntry;
-import dev.marmot.sqlite.install.InstallTransaction.Since;
+import dev.marmot.sqlite.apply.install.InstallTransaction.Since;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

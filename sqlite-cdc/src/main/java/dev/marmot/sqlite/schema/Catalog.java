@@ -1,6 +1,6 @@
 package dev.marmot.sqlite.schema;
 
-import dev.marmot.sqlite.db.Extensions;
+import dev.marmot.sqlite.file.db.Extensions;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;

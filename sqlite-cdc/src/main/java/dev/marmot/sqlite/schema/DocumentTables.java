@@ -1,9 +1,9 @@
 package dev.marmot.sqlite.schema;
 
 import dev.marmot.sqlite.TableShape.Ids;
-import dev.marmot.sqlite.db.Query;
-import dev.marmot.sqlite.db.SqliteError;
-import dev.marmot.sqlite.db.Statements;
+import dev.marmot.sqlite.file.db.Query;
+import dev.marmot.sqlite.file.db.SqliteError;
+import dev.marmot.sqlite.file.db.Statements;
 import dev.marmot.sqlite.schema.IndexDeclaration.Family;
 import dev.marmot.sqlite.schema.TableReader.Refusal;
 import dev.marmot.sqlite.schema.TableSchema.KeyColumn;

@@ -1,8 +1,8 @@
 package dev.marmot.sqlite.schema;
 
-import dev.marmot.sqlite.db.DatabaseFile;
-import dev.marmot.sqlite.db.Query;
-import dev.marmot.sqlite.db.Statements;
+import dev.marmot.sqlite.file.db.DatabaseFile;
+import dev.marmot.sqlite.file.db.Query;
+import dev.marmot.sqlite.file.db.Statements;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;

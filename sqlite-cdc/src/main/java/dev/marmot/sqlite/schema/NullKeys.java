@@ -1,10 +1,10 @@
 package dev.marmot.sqlite.schema;
 
-import dev.marmot.sqlite.db.DatabaseFile;
-import dev.marmot.sqlite.db.OwnTable;
-import dev.marmot.sqlite.db.Query;
-import dev.marmot.sqlite.db.Statements;
-import dev.marmot.sqlite.db.Waiting;
+import dev.marmot.sqlite.file.db.DatabaseFile;
+import dev.marmot.sqlite.file.db.OwnTable;
+import dev.marmot.sqlite.file.db.Query;
+import dev.marmot.sqlite.file.db.Statements;
+import dev.marmot.sqlite.file.db.Waiting;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;

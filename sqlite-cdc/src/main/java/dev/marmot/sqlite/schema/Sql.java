@@ -1,6 +1,6 @@
 package dev.marmot.sqlite.schema;
 
-import dev.marmot.sqlite.db.OwnTable;
+import dev.marmot.sqlite.file.db.OwnTable;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;

@@ -1,7 +1,7 @@
 package dev.marmot.sqlite.schema;
 
-import dev.marmot.sqlite.db.Query;
-import dev.marmot.sqlite.db.Statements;
+import dev.marmot.sqlite.file.db.Query;
+import dev.marmot.sqlite.file.db.Statements;
 import dev.marmot.sqlite.schema.SqlTokens.Token;
 import java.sql.Connection;
 import java.sql.SQLException;

@@ -1,10 +1,10 @@
 package dev.marmot.sqlite.upgrade;
 
-import dev.marmot.sqlite.bookkeeping.Bookkeeping;
-import dev.marmot.sqlite.db.DatabaseFile;
-import dev.marmot.sqlite.db.SqliteReplicationException;
-import dev.marmot.sqlite.db.Statements;
-import dev.marmot.sqlite.db.Waiting;
+import dev.marmot.sqlite.file.bookkeeping.Bookkeeping;
+import dev.marmot.sqlite.file.db.DatabaseFile;
+import dev.marmot.sqlite.file.db.SqliteReplicationException;
+import dev.marmot.sqlite.file.db.Statements;
+import dev.marmot.sqlite.file.db.Waiting;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;

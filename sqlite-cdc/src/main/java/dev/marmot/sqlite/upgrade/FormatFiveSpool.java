@@ -1,10 +1,10 @@
 package dev.marmot.sqlite.upgrade;
 
 import dev.marmot.proto.v1.FeedPiece;
-import dev.marmot.sqlite.db.Query;
-import dev.marmot.sqlite.db.Statements;
-import dev.marmot.sqlite.feed.PieceCutter;
-import dev.marmot.sqlite.feed.Spool;
+import dev.marmot.sqlite.file.db.Query;
+import dev.marmot.sqlite.file.db.Statements;
+import dev.marmot.sqlite.mirror.storage.PieceCutter;
+import dev.marmot.sqlite.mirror.storage.Spool;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.InstantSource;

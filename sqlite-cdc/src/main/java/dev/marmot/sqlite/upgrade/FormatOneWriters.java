@@ -1,14 +1,14 @@
 package dev.marmot.sqlite.upgrade;
 
 import dev.marmot.sqlite.WriterEntry;
-import dev.marmot.sqlite.bookkeeping.Bookkeeping;
-import dev.marmot.sqlite.db.OwnTable;
-import dev.marmot.sqlite.db.Query;
+import dev.marmot.sqlite.file.bookkeeping.Bookkeeping;
+import dev.marmot.sqlite.file.db.OwnTable;
+import dev.marmot.sqlite.file.db.Query;
+import dev.marmot.sqlite.file.table.RowReader;
 import dev.marmot.sqlite.schema.CanonicalKey;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
-import dev.marmot.sqlite.table.RowReader;
 import java.nio.ByteBuffer;
 import java.sql.Connection;
 import java.sql.SQLException;

@@ -1,6 +1,6 @@
 package dev.marmot.sqlite.upgrade;
 
-import dev.marmot.sqlite.db.Statements;
+import dev.marmot.sqlite.file.db.Statements;
 import java.sql.Connection;
 import java.sql.SQLException;
 

@@ -1,11 +1,11 @@
 package dev.marmot.sqlite.upgrade;
 
-import dev.marmot.sqlite.db.Query;
-import dev.marmot.sqlite.db.SchemaEdit;
-import dev.marmot.sqlite.db.Statements;
-import dev.marmot.sqlite.hooks.BlockSql;
-import dev.marmot.sqlite.hooks.HookSql;
-import dev.marmot.sqlite.keys.BlockTable;
+import dev.marmot.sqlite.file.db.Query;
+import dev.marmot.sqlite.file.db.SchemaEdit;
+import dev.marmot.sqlite.file.db.Statements;
+import dev.marmot.sqlite.file.keys.BlockTable;
+import dev.marmot.sqlite.file.triggers.BlockSql;
+import dev.marmot.sqlite.file.triggers.HookSql;
 import dev.marmot.sqlite.schema.SchemaReader;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.Connection;

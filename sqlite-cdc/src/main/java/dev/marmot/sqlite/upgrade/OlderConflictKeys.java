@@ -1,8 +1,8 @@
 package dev.marmot.sqlite.upgrade;
 
-import dev.marmot.sqlite.db.Query;
-import dev.marmot.sqlite.kept.ConflictKeys;
-import dev.marmot.sqlite.kept.Images;
+import dev.marmot.sqlite.file.db.Query;
+import dev.marmot.sqlite.file.kept.ConflictKeys;
+import dev.marmot.sqlite.file.kept.Images;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;

@@ -1,6 +1,6 @@
 package dev.marmot.sqlite.property;
 
-import dev.marmot.sqlite.store.Replica;
+import dev.marmot.sqlite.machine.store.Replica;
 
 /**
  * Where triggers of any kind change what SQLite does (docs/reference/sqlite.md): a trial ends

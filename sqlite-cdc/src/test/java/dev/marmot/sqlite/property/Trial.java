@@ -1,7 +1,7 @@
 package dev.marmot.sqlite.property;
 
+import dev.marmot.sqlite.machine.store.Replica;
 import dev.marmot.sqlite.property.Plan.Step;
-import dev.marmot.sqlite.store.Replica;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

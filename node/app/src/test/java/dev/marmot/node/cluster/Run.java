@@ -1,6 +1,6 @@
 package dev.marmot.node.cluster;
 
-import dev.marmot.node.cli.InProcess;
+import dev.marmot.node.control.cli.InProcess;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.ArrayList;

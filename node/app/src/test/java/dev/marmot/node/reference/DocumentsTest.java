@@ -20,7 +20,6 @@ import org.junit.jupiter.api.Test;
 /** What documents and comments point at exists. */
 class DocumentsTest {
   private static final Path PROTOCOL = Path.of("docs/internals/protocol.md");
-  private static final Path ROW = Path.of("docs/internals/row.md");
   private static final Path ARCHITECTURE = Path.of("docs/internals/architecture.md");
   private static final Path RATIS = Path.of("docs/decisions/0003-ratis.md");
   private static final Path MAP = Path.of("docs/README.md");
@@ -118,23 +117,25 @@ class DocumentsTest {
 
   @Test
   void theWayOfARow_namesClassesThatExist() {
-    List<String> classes = found(NAMED_CLASS, SourceTree.read(ROW));
+    List<String> classes = found(NAMED_CLASS, SourceTree.read(ARCHITECTURE));
     assertThat(classes).hasSizeGreaterThan(10);
     Set<String> types =
         SourceTree.mainTypes().stream()
             .map(file -> file.toString().replaceFirst(".*/src/main/java/dev/marmot/", ""))
             .map(file -> file.replace(".java", "").replace('/', '.'))
             .collect(Collectors.toSet());
-    assertThat(types).as("classes named in %s", ROW).containsAll(classes);
+    assertThat(types).as("classes named in %s", ARCHITECTURE).containsAll(classes);
   }
 
+  /** The packages directly below a module's own; each deeper one belongs to its parent's room. */
   @Test
-  void architecture_namesEveryPackage() {
+  void architecture_namesEveryRoom() {
     Set<String> packages =
         SourceTree.mainTypes().stream()
             .map(file -> file.resolveSibling("").toString().replace('/', '.'))
             .filter(name -> name.contains(".java.dev.marmot.") && !name.contains(".shaded."))
             .map(name -> name.replaceFirst(".*\\.java\\.dev\\.marmot\\.", ""))
+            .map(name -> name.replaceFirst("^(raft|\\w+\\.\\w+)\\..*", "$1"))
             .collect(Collectors.toSet());
     packages.add("proto.v1");
     assertThat(Set.copyOf(found(NAMED_PACKAGE, SourceTree.read(ARCHITECTURE))))

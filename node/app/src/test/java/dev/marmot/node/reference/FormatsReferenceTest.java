@@ -2,7 +2,7 @@ package dev.marmot.node.reference;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.marmot.node.identity.NodeDirectory;
+import dev.marmot.node.cluster.identity.NodeDirectory;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;

@@ -17,7 +17,7 @@ import picocli.CommandLine;
  * probe runs about a hundred of them.
  */
 final class ProbedProgram {
-  private static final String CLI = "dev.marmot.node.cli.";
+  private static final String CLI = "dev.marmot.node.control.cli.";
 
   private final CommandLine tree;
 

@@ -16,7 +16,7 @@ import dev.marmot.sqlite.OrderedSchema;
 import dev.marmot.sqlite.ProtocolRules;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.Snapshot;
-import dev.marmot.sqlite.codec.ChangeSetCodec;
+import dev.marmot.sqlite.file.codec.ChangeSetCodec;
 import dev.marmot.sqlite.machine.HeldRetry;
 import dev.marmot.sqlite.machine.SqliteStateMachine;
 import java.time.Duration;

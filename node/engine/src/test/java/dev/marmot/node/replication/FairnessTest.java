@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.marmot.node.replication.apply.ApplierOptions;
 import dev.marmot.sqlite.CapturedChanges;
-import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.file.bookkeeping.StoreOptions;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.marmot.node.replication.Donation.Purpose;
-import dev.marmot.sqlite.snapshot.SqliteSnapshot;
+import dev.marmot.sqlite.apply.snapshot.SqliteSnapshot;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;

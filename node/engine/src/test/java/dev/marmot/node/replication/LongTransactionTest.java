@@ -3,7 +3,7 @@ package dev.marmot.node.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.marmot.sqlite.snapshot.StagedReplica;
+import dev.marmot.sqlite.apply.snapshot.StagedReplica;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.marmot.sqlite.WriteYieldedException;
 import dev.marmot.sqlite.apply.ApplyTransaction;
-import dev.marmot.sqlite.bookkeeping.StoreOptions;
-import dev.marmot.sqlite.db.ApplicationTransactions;
-import dev.marmot.sqlite.keys.KeyOwner;
+import dev.marmot.sqlite.file.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.file.db.ApplicationTransactions;
+import dev.marmot.sqlite.file.keys.KeyOwner;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -34,7 +34,7 @@ import dev.marmot.sqlite.ProtocolRules;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
 import dev.marmot.sqlite.RowImage;
-import dev.marmot.sqlite.codec.ChangeSetCodec;
+import dev.marmot.sqlite.file.codec.ChangeSetCodec;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -6,7 +6,7 @@ import dev.marmot.sqlite.ChangeSource;
 import dev.marmot.sqlite.LogRow;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
-import dev.marmot.sqlite.codec.Slicer;
+import dev.marmot.sqlite.file.codec.Slicer;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;

@@ -7,7 +7,7 @@ import dev.marmot.proto.v1.ShardEntry;
 import dev.marmot.raft.LogId;
 import dev.marmot.sqlite.ChangeSetId;
 import dev.marmot.sqlite.RowImage;
-import dev.marmot.sqlite.codec.ChangeSetCodec;
+import dev.marmot.sqlite.file.codec.ChangeSetCodec;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

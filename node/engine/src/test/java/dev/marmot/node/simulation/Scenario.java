@@ -14,7 +14,7 @@ import dev.marmot.sqlite.EpochNumber;
 import dev.marmot.sqlite.ProtocolRules;
 import dev.marmot.sqlite.ProtocolRules.Rule;
 import dev.marmot.sqlite.RowImage;
-import dev.marmot.sqlite.codec.ChangeSetCodec;
+import dev.marmot.sqlite.file.codec.ChangeSetCodec;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package dev.marmot.node.config;
 
-import dev.marmot.node.units.Lists;
+import dev.marmot.node.common.units.Lists;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
 import java.util.ArrayList;

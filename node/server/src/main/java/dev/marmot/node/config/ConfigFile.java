@@ -1,6 +1,6 @@
 package dev.marmot.node.config;
 
-import dev.marmot.node.text.TextFiles;
+import dev.marmot.node.common.text.TextFiles;
 import dev.marmot.sqlite.FileFaults;
 import java.io.IOException;
 import java.nio.file.Path;

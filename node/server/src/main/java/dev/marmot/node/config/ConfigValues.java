@@ -1,9 +1,9 @@
 package dev.marmot.node.config;
 
-import dev.marmot.node.text.PathFaults;
-import dev.marmot.node.units.Booleans;
-import dev.marmot.node.units.Lists;
-import dev.marmot.node.units.WholeNumbers;
+import dev.marmot.node.common.text.PathFaults;
+import dev.marmot.node.common.units.Booleans;
+import dev.marmot.node.common.units.Lists;
+import dev.marmot.node.common.units.WholeNumbers;
 import java.nio.file.InvalidPathException;
 import java.time.Duration;
 import java.util.ArrayList;

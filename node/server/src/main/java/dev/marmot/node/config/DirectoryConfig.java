@@ -1,7 +1,7 @@
 package dev.marmot.node.config;
 
 import dev.marmot.directory.Exclusions;
-import dev.marmot.node.units.Lists;
+import dev.marmot.node.common.units.Lists;
 import java.util.List;
 import java.util.Optional;
 

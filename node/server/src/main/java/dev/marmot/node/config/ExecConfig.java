@@ -1,7 +1,7 @@
 package dev.marmot.node.config;
 
-import dev.marmot.node.units.Durations;
-import dev.marmot.node.units.Lists;
+import dev.marmot.node.common.units.Durations;
+import dev.marmot.node.common.units.Lists;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

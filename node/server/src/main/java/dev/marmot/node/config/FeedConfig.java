@@ -1,6 +1,6 @@
 package dev.marmot.node.config;
 
-import dev.marmot.node.archive.Archive;
+import dev.marmot.node.backup.store.Archive;
 import dev.marmot.node.feed.sink.SinkSpec;
 import java.time.Duration;
 import java.util.List;

@@ -1,13 +1,13 @@
 package dev.marmot.node.config;
 
-import dev.marmot.node.archive.Archive;
-import dev.marmot.node.archive.KeepPolicy;
-import dev.marmot.node.archive.ObjectStore;
-import dev.marmot.node.archive.Packing;
+import dev.marmot.node.backup.store.Archive;
+import dev.marmot.node.backup.store.KeepPolicy;
+import dev.marmot.node.backup.store.ObjectStore;
+import dev.marmot.node.backup.store.Packing;
+import dev.marmot.node.common.units.Booleans;
+import dev.marmot.node.common.units.Durations;
+import dev.marmot.node.common.units.Sizes;
 import dev.marmot.node.feed.sink.SinkSpec;
-import dev.marmot.node.units.Booleans;
-import dev.marmot.node.units.Durations;
-import dev.marmot.node.units.Sizes;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -4,7 +4,7 @@ import static dev.marmot.node.config.NodeOptions.flag;
 import static dev.marmot.node.config.NodeOptions.value;
 import static dev.marmot.node.config.NodeOptions.values;
 
-import dev.marmot.node.archive.KeepPolicy;
+import dev.marmot.node.backup.store.KeepPolicy;
 import dev.marmot.node.config.NodeOptions.Option;
 import java.util.List;
 

@@ -1,6 +1,6 @@
 package dev.marmot.node.config;
 
-import dev.marmot.node.units.Durations;
+import dev.marmot.node.common.units.Durations;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 package dev.marmot.node.config;
 
-import dev.marmot.node.units.Lists;
-import dev.marmot.sqlite.keys.KeyOwner;
+import dev.marmot.node.common.units.Lists;
+import dev.marmot.sqlite.file.keys.KeyOwner;
 import dev.marmot.sqlite.schema.TablePatterns;
 import java.util.OptionalInt;
 

@@ -1,7 +1,7 @@
 package dev.marmot.node.config;
 
-import dev.marmot.node.units.Booleans;
-import dev.marmot.node.units.Sizes;
+import dev.marmot.node.common.units.Booleans;
+import dev.marmot.node.common.units.Sizes;
 import java.util.List;
 import java.util.stream.Stream;
 

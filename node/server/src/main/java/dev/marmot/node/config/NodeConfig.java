@@ -1,15 +1,15 @@
 package dev.marmot.node.config;
 
-import dev.marmot.node.trust.Authorities;
-import dev.marmot.node.trust.KeyedCertificate;
-import dev.marmot.node.trust.NodeTls;
-import dev.marmot.node.trust.SharedSecret;
-import dev.marmot.node.trust.Users;
-import dev.marmot.node.trust.Watched;
+import dev.marmot.node.common.trust.Authorities;
+import dev.marmot.node.common.trust.KeyedCertificate;
+import dev.marmot.node.common.trust.NodeTls;
+import dev.marmot.node.common.trust.SharedSecret;
+import dev.marmot.node.common.trust.Users;
+import dev.marmot.node.common.trust.Watched;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
+import dev.marmot.sqlite.file.settings.SharedOptions;
 import dev.marmot.sqlite.schema.TablePatterns;
-import dev.marmot.sqlite.settings.SharedOptions;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,17 +1,17 @@
 package dev.marmot.node.config;
 
+import dev.marmot.node.common.text.Escapes;
+import dev.marmot.node.common.units.Booleans;
+import dev.marmot.node.common.units.Durations;
+import dev.marmot.node.common.units.Lists;
 import dev.marmot.node.config.NodeConfig.PaneConfig;
 import dev.marmot.node.config.NodeConfig.ReplicationConfig;
 import dev.marmot.node.config.NodeConfig.SchemaMode;
 import dev.marmot.node.replication.origin.OriginOptions;
-import dev.marmot.node.text.Escapes;
-import dev.marmot.node.units.Booleans;
-import dev.marmot.node.units.Durations;
-import dev.marmot.node.units.Lists;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
-import dev.marmot.sqlite.bookkeeping.SchemaPace;
-import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.file.bookkeeping.SchemaPace;
+import dev.marmot.sqlite.file.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.schema.TablePatterns;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -11,10 +11,10 @@ import static dev.marmot.node.config.NodeConfigLoader.DEFAULT_SCHEMA_MAX_HOLD;
 import static dev.marmot.node.config.NodeConfigLoader.DEFAULT_SHARDS;
 import static dev.marmot.node.config.NodeConfigLoader.DEFAULT_VERIFY_EVERY;
 
-import dev.marmot.node.trust.UrlSecrets;
-import dev.marmot.sqlite.bookkeeping.StoreOptions;
-import dev.marmot.sqlite.keys.KeyLayout;
-import dev.marmot.sqlite.keys.KeyOwner;
+import dev.marmot.node.common.trust.UrlSecrets;
+import dev.marmot.sqlite.file.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.file.keys.KeyLayout;
+import dev.marmot.sqlite.file.keys.KeyOwner;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

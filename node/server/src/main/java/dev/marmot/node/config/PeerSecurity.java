@@ -1,7 +1,7 @@
 package dev.marmot.node.config;
 
-import dev.marmot.node.trust.NodeTls;
-import dev.marmot.node.trust.SharedSecret;
+import dev.marmot.node.common.trust.NodeTls;
+import dev.marmot.node.common.trust.SharedSecret;
 import dev.marmot.raft.ClusterSecret;
 import dev.marmot.raft.Trust;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 package dev.marmot.node.config;
 
-import dev.marmot.node.units.Durations;
-import dev.marmot.node.units.Sizes;
+import dev.marmot.node.common.units.Durations;
+import dev.marmot.node.common.units.Sizes;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package dev.marmot.node.config;
 
 import dev.marmot.raft.Retention;
-import dev.marmot.sqlite.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.file.bookkeeping.StoreOptions;
 
 /** How much a node keeps. These options may change while it runs. Thread-safe. */
 public final class Retained {

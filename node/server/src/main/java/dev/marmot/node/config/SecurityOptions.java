@@ -1,16 +1,16 @@
 package dev.marmot.node.config;
 
+import dev.marmot.node.common.trust.Authorities;
+import dev.marmot.node.common.trust.KeyedCertificate;
+import dev.marmot.node.common.trust.NodeName;
+import dev.marmot.node.common.trust.NodeTls;
+import dev.marmot.node.common.trust.SecretText;
+import dev.marmot.node.common.trust.SharedSecret;
+import dev.marmot.node.common.trust.Users;
+import dev.marmot.node.common.trust.Watched;
 import dev.marmot.node.config.NodeConfig.PaneConfig;
-import dev.marmot.node.trust.Authorities;
-import dev.marmot.node.trust.KeyedCertificate;
-import dev.marmot.node.trust.NodeName;
-import dev.marmot.node.trust.NodeTls;
-import dev.marmot.node.trust.SecretText;
-import dev.marmot.node.trust.SharedSecret;
-import dev.marmot.node.trust.Users;
-import dev.marmot.node.trust.Watched;
 import dev.marmot.raft.NodeId;
-import dev.marmot.sqlite.db.PrivateFiles;
+import dev.marmot.sqlite.file.db.PrivateFiles;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

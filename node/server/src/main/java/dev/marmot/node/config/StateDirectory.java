@@ -1,11 +1,11 @@
 package dev.marmot.node.config;
 
-import dev.marmot.node.text.TextFiles;
-import dev.marmot.node.trust.Authorities;
-import dev.marmot.node.trust.CertificateFolder;
-import dev.marmot.node.trust.JoinToken;
-import dev.marmot.node.trust.KeyedCertificate;
-import dev.marmot.node.trust.NodeName;
+import dev.marmot.node.common.text.TextFiles;
+import dev.marmot.node.common.trust.Authorities;
+import dev.marmot.node.common.trust.CertificateFolder;
+import dev.marmot.node.common.trust.JoinToken;
+import dev.marmot.node.common.trust.KeyedCertificate;
+import dev.marmot.node.common.trust.NodeName;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.file.DurableFile;
 import dev.marmot.sqlite.FileFaults;

@@ -1,7 +1,7 @@
 package dev.marmot.node.config;
 
-import dev.marmot.node.archive.Archive;
-import dev.marmot.node.archive.KeepPolicy;
+import dev.marmot.node.backup.store.Archive;
+import dev.marmot.node.backup.store.KeepPolicy;
 import java.time.Duration;
 
 /**

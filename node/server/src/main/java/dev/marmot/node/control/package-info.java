@@ -1,8 +1,6 @@
 /**
- * The control pane: one port that speaks gRPC and HTTP/JSON, both thin translators over {@link
- * dev.marmot.node.control.ControlPlane}, and the client that the command line uses.
- *
- * <p>Requests arrive on the event loop, which never runs a handler: a small pool does.
+ * Only the error of a call, which keeps its name because it is part of the Java API. It lies below
+ * the rooms; the room control is in the subpackages.
  */
 @NullMarked
 package dev.marmot.node.control;

@@ -1,9 +1,9 @@
 package dev.marmot.node.database;
 
+import dev.marmot.node.common.replica.WriteFence;
+import dev.marmot.node.common.runtime.Watcher;
 import dev.marmot.node.config.NodeConfig;
-import dev.marmot.node.replica.WriteFence;
-import dev.marmot.node.runtime.Watcher;
-import dev.marmot.sqlite.store.StoppedWrites;
+import dev.marmot.sqlite.machine.store.StoppedWrites;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.math.BigDecimal;

@@ -1,5 +1,6 @@
 package dev.marmot.node.embed;
 
+import dev.marmot.node.common.units.Booleans;
 import dev.marmot.node.config.ConfigFault;
 import dev.marmot.node.config.DirectoryConfig;
 import dev.marmot.node.config.ExecConfig;
@@ -8,7 +9,6 @@ import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.NodeConfigLoader;
 import dev.marmot.node.config.NodeOptions;
 import dev.marmot.node.config.Settings;
-import dev.marmot.node.units.Booleans;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
  * even after Marmot has died. A shell cannot call prctl(2). The attribute survives execve(2), so a
  * short-lived JVM sets it and then becomes the shell. Stateless.
  */
-final class Subreaper {
+public final class Subreaper {
   /** Variables that are for the application alone travel under another name. */
   private static final String WITHHELD = "MARMOT_.*|JAVA_TOOL_OPTIONS|(JDK)?_JAVA_OPTIONS";
 
@@ -51,7 +51,7 @@ final class Subreaper {
    *
    * @param launcher {@link #launcher}, or empty for a shell that inherits no orphans
    */
-  static Process start(List<String> launcher, ProcessBuilder gate) throws IOException {
+  public static Process start(List<String> launcher, ProcessBuilder gate) throws IOException {
     List<String> command = new ArrayList<>(List.of("setsid"));
     command.addAll(launcher);
     command.addAll(List.of("bash", "--norc", "-c", SCRIPT, "marmot-reaper"));
@@ -66,7 +66,7 @@ final class Subreaper {
   }
 
   /** The command line that runs {@link #main}. */
-  static List<String> launcher() {
+  public static List<String> launcher() {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(

@@ -7,9 +7,9 @@ import com.sun.jna.NativeLong;
  * The system calls that Java lacks. Each returns whether it succeeded, and throws {@link
  * LinkageError} if JNA cannot load its library. Stateless.
  */
-final class Unix {
-  static final int SIGCONT = 18;
-  static final int SIGSTOP = 19;
+public final class Unix {
+  public static final int SIGCONT = 18;
+  public static final int SIGSTOP = 19;
 
   private static final int PR_SET_CHILD_SUBREAPER = 36;
   private static final int F_SETFD = 2;
@@ -18,7 +18,7 @@ final class Unix {
 
   private Unix() {}
 
-  static boolean kill(long pid, int signal) {
+  public static boolean kill(long pid, int signal) {
     return call("kill", (int) pid, signal);
   }
 

@@ -1,7 +1,7 @@
 package dev.marmot.node.upgrade;
 
+import dev.marmot.node.cluster.identity.NodeDirectory;
 import dev.marmot.node.config.NodeConfig;
-import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.node.replication.order.StartNumber;
 import dev.marmot.node.replication.order.Starts;
 import dev.marmot.node.upgrade.Upgrade.Step;

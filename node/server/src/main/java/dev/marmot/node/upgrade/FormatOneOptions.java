@@ -1,7 +1,7 @@
 package dev.marmot.node.upgrade;
 
+import dev.marmot.node.common.units.Booleans;
 import dev.marmot.node.config.NodeConfig;
-import dev.marmot.node.units.Booleans;
 import dev.marmot.proto.v1.NodeIdentity;
 import java.io.IOException;
 import java.nio.file.Path;

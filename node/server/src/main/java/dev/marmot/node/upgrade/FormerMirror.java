@@ -1,12 +1,12 @@
 package dev.marmot.node.upgrade;
 
+import dev.marmot.node.cluster.identity.NodeDirectory;
+import dev.marmot.node.cluster.mirror.NodeMirror;
 import dev.marmot.node.config.NodeConfig;
-import dev.marmot.node.feed.NodeMirror;
-import dev.marmot.node.identity.NodeDirectory;
-import dev.marmot.node.mirror.MirrorFiles;
+import dev.marmot.node.replication.mirror.MirrorFiles;
 import dev.marmot.raft.ratis.disk.StoredLogs;
-import dev.marmot.sqlite.db.SqliteReplicationException;
-import dev.marmot.sqlite.store.SqliteReplicaStore;
+import dev.marmot.sqlite.file.db.SqliteReplicationException;
+import dev.marmot.sqlite.machine.store.SqliteReplicaStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.slf4j.Logger;

@@ -17,7 +17,7 @@ import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
 import dev.marmot.sqlite.WriterEntry;
-import dev.marmot.sqlite.codec.ChangeSetCodec;
+import dev.marmot.sqlite.file.codec.ChangeSetCodec;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -2,8 +2,8 @@ package dev.marmot.node.upgrade;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import dev.marmot.node.cluster.identity.NodeDirectory;
 import dev.marmot.node.config.StateDirectory;
-import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.raft.PeerIdentity;
 import dev.marmot.raft.file.DurableFile;
 import java.io.ByteArrayInputStream;

@@ -2,8 +2,8 @@ package dev.marmot.node.upgrade;
 
 import static dev.marmot.raft.PeerIdentity.FORMAT;
 
+import dev.marmot.node.cluster.identity.NodeDirectory;
 import dev.marmot.node.config.NodeConfig;
-import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.proto.v1.OpenedEpochs;
 import dev.marmot.raft.file.DurableFile;

@@ -3,7 +3,7 @@ package dev.marmot.node.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.marmot.node.trust.SecretText;
+import dev.marmot.node.common.trust.SecretText;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;

@@ -3,7 +3,7 @@ package dev.marmot.node.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.marmot.node.archive.Archive;
+import dev.marmot.node.backup.store.Archive;
 import dev.marmot.node.feed.sink.SinkSpec;
 import java.io.IOException;
 import java.net.URI;

@@ -2,7 +2,7 @@ package dev.marmot.node.embed;
 
 import dev.marmot.node.config.LocalPorts;
 import dev.marmot.node.control.ControlException;
-import dev.marmot.sqlite.db.Statements;
+import dev.marmot.sqlite.file.db.Statements;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;

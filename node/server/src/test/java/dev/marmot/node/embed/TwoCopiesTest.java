@@ -2,7 +2,7 @@ package dev.marmot.node.embed;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.marmot.sqlite.db.Statements;
+import dev.marmot.sqlite.file.db.Statements;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;

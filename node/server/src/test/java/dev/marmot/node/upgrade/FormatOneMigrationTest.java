@@ -3,9 +3,9 @@ package dev.marmot.node.upgrade;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.marmot.node.cluster.identity.NodeDirectory;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.NodeConfigLoader;
-import dev.marmot.node.identity.NodeDirectory;
 import dev.marmot.sqlite.upgrade.FormatOneFile;
 import java.io.IOException;
 import java.nio.file.Files;

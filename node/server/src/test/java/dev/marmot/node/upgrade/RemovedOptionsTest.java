@@ -2,7 +2,7 @@ package dev.marmot.node.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.marmot.node.identity.NodeDirectory;
+import dev.marmot.node.cluster.identity.NodeDirectory;
 import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.raft.PeerIdentity;
 import java.io.IOException;

@@ -7,7 +7,7 @@ import com.google.protobuf.Message;
 import dev.marmot.node.config.LocalPorts;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.NodeConfigLoader;
-import dev.marmot.node.control.ProtoJson;
+import dev.marmot.node.control.api.ProtoJson;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayOutputStream;

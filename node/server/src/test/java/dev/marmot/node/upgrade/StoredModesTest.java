@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.marmot.node.Node;
 import dev.marmot.node.RunningNode;
-import dev.marmot.node.control.ControlPlane;
+import dev.marmot.node.control.api.ControlPlane;
 import dev.marmot.proto.v1.BarrierRequest;
 import dev.marmot.proto.v1.ColumnValue;
 import dev.marmot.proto.v1.ConflictEntry;

@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.marmot.node.Node;
 import dev.marmot.node.RunningNode;
+import dev.marmot.node.cluster.join.Restart;
 import dev.marmot.node.config.ConfigFile;
 import dev.marmot.node.config.LocalPorts;
 import dev.marmot.node.config.NodeConfigLoader;
 import dev.marmot.node.config.StateDirectory;
-import dev.marmot.node.join.Restart;
 import dev.marmot.proto.v1.BarrierRequest;
 import dev.marmot.proto.v1.ControlGrpc;
 import io.vertx.core.json.JsonObject;

@@ -12,7 +12,7 @@ import dev.marmot.sqlite.ReplicaState.LastApplied;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
 import dev.marmot.sqlite.WriterTerm;
-import dev.marmot.sqlite.patch.MirrorLink;
+import dev.marmot.sqlite.capture.patch.MirrorLink;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

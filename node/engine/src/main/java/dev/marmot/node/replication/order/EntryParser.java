@@ -11,8 +11,8 @@ import dev.marmot.proto.v1.SchemaPart;
 import dev.marmot.proto.v1.ShardEntry;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.PeerIdentity;
-import dev.marmot.sqlite.codec.CodecException;
-import dev.marmot.sqlite.codec.CreateText;
+import dev.marmot.sqlite.file.codec.CodecException;
+import dev.marmot.sqlite.file.codec.CreateText;
 import java.util.List;
 import java.util.Optional;
 

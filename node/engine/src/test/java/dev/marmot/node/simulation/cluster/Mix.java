@@ -4,7 +4,7 @@ import dev.marmot.node.replication.lease.LeaseRule;
 import dev.marmot.node.simulation.oracle.Workload;
 import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.ProtocolRules;
-import dev.marmot.sqlite.bookkeeping.SchemaRule;
+import dev.marmot.sqlite.file.bookkeeping.SchemaRule;
 import java.util.EnumSet;
 import java.util.Set;
 import java.util.SplittableRandom;

@@ -11,7 +11,7 @@ import dev.marmot.proto.v1.Epoch;
 import dev.marmot.proto.v1.OrderItem;
 import dev.marmot.sqlite.EpochNumber;
 import dev.marmot.sqlite.Snapshot;
-import dev.marmot.sqlite.store.SqliteReplicaStore;
+import dev.marmot.sqlite.machine.store.SqliteReplicaStore;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package dev.marmot.node.simulation.cluster;
 
-import dev.marmot.node.mirror.MirrorBehindException;
-import dev.marmot.node.mirror.MirrorKeeper;
+import dev.marmot.node.replication.mirror.MirrorBehindException;
+import dev.marmot.node.replication.mirror.MirrorKeeper;
 import dev.marmot.node.simulation.DurableCopy;
 import dev.marmot.node.simulation.SimulatedRaft;
 import dev.marmot.node.simulation.oracle.Applications;
@@ -13,11 +13,11 @@ import dev.marmot.sqlite.CapturedChanges;
 import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.Snapshot;
-import dev.marmot.sqlite.patch.MergePolicy;
-import dev.marmot.sqlite.patch.PolicyRule;
-import dev.marmot.sqlite.settings.ClusterSettings;
-import dev.marmot.sqlite.settings.SharedOptions;
-import dev.marmot.sqlite.snapshot.SqliteSnapshot;
+import dev.marmot.sqlite.apply.snapshot.SqliteSnapshot;
+import dev.marmot.sqlite.capture.patch.MergePolicy;
+import dev.marmot.sqlite.capture.patch.PolicyRule;
+import dev.marmot.sqlite.file.settings.ClusterSettings;
+import dev.marmot.sqlite.file.settings.SharedOptions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

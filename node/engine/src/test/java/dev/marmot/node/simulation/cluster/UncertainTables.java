@@ -1,10 +1,10 @@
 package dev.marmot.node.simulation.cluster;
 
 import dev.marmot.sqlite.RowImage;
-import dev.marmot.sqlite.content.Reading;
-import dev.marmot.sqlite.ddl.state.UncertainTable;
-import dev.marmot.sqlite.store.SchemaView;
-import dev.marmot.sqlite.store.SqliteReplicaStore;
+import dev.marmot.sqlite.file.content.Reading;
+import dev.marmot.sqlite.file.ddl.state.UncertainTable;
+import dev.marmot.sqlite.machine.store.SchemaView;
+import dev.marmot.sqlite.machine.store.SqliteReplicaStore;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

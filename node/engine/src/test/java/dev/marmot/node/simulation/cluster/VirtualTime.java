@@ -1,6 +1,6 @@
 package dev.marmot.node.simulation.cluster;
 
-import dev.marmot.sqlite.bookkeeping.SchemaScheduler;
+import dev.marmot.sqlite.file.bookkeeping.SchemaScheduler;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;

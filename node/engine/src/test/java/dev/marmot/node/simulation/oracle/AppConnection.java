@@ -1,7 +1,7 @@
 package dev.marmot.node.simulation.oracle;
 
 import dev.marmot.sqlite.LoggedConflict;
-import dev.marmot.sqlite.kept.ConflictLog;
+import dev.marmot.sqlite.file.kept.ConflictLog;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.ResultSet;

@@ -2,7 +2,7 @@ package dev.marmot.node.simulation.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.marmot.sqlite.ddl.state.MissingObjects.Missing;
+import dev.marmot.sqlite.file.ddl.state.MissingObjects.Missing;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;

@@ -3,8 +3,8 @@ package dev.marmot.node.simulation.schema;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.marmot.node.replication.origin.Origin;
-import dev.marmot.sqlite.bookkeeping.SchemaPace;
-import dev.marmot.sqlite.db.StatementCount;
+import dev.marmot.sqlite.file.bookkeeping.SchemaPace;
+import dev.marmot.sqlite.file.db.StatementCount;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;

@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.ProtocolRules.Rule;
-import dev.marmot.sqlite.db.DatabaseFile;
-import dev.marmot.sqlite.hooks.Cleanup;
-import dev.marmot.sqlite.keys.KeyLayout;
+import dev.marmot.sqlite.file.db.DatabaseFile;
+import dev.marmot.sqlite.file.keys.KeyLayout;
+import dev.marmot.sqlite.file.settings.SharedOptions;
+import dev.marmot.sqlite.file.triggers.Cleanup;
 import dev.marmot.sqlite.schema.Autoincrement;
 import dev.marmot.sqlite.schema.TablePatterns;
-import dev.marmot.sqlite.settings.SharedOptions;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.marmot.sqlite.ProtocolRules;
 import dev.marmot.sqlite.ProtocolRules.Rule;
-import dev.marmot.sqlite.bookkeeping.SchemaPace;
+import dev.marmot.sqlite.file.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.schema.TablePatterns;
 import java.nio.file.Path;
 import java.sql.Connection;

@@ -2,8 +2,8 @@ package dev.marmot.node.simulation.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.marmot.sqlite.content.Reading;
-import dev.marmot.sqlite.feed.Mirror;
+import dev.marmot.sqlite.file.content.Reading;
+import dev.marmot.sqlite.mirror.storage.Mirror;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;

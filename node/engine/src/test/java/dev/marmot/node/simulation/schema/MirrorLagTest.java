@@ -3,7 +3,7 @@ package dev.marmot.node.simulation.schema;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.marmot.node.mirror.MirrorBehindException;
+import dev.marmot.node.replication.mirror.MirrorBehindException;
 import dev.marmot.sqlite.MergeRule;
 import java.nio.file.Path;
 import java.sql.SQLException;

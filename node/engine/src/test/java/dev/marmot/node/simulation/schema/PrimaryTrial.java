@@ -10,7 +10,7 @@ import dev.marmot.sqlite.LoggedConflict;
 import dev.marmot.sqlite.ProtocolRules.Rule;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.WriterTerm;
-import dev.marmot.sqlite.bookkeeping.SchemaPace;
+import dev.marmot.sqlite.file.bookkeeping.SchemaPace;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.sql.SQLException;

@@ -2,7 +2,7 @@ package dev.marmot.node.simulation.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.marmot.sqlite.store.RemovalReview;
+import dev.marmot.sqlite.machine.store.RemovalReview;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

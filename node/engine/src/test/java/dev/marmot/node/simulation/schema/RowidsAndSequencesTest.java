@@ -3,7 +3,7 @@ package dev.marmot.node.simulation.schema;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.marmot.node.replication.order.EntryBuilder;
-import dev.marmot.sqlite.bookkeeping.SchemaPace;
+import dev.marmot.sqlite.file.bookkeeping.SchemaPace;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;

@@ -2,8 +2,8 @@ package dev.marmot.node.simulation.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.marmot.sqlite.content.Reading;
-import dev.marmot.sqlite.search.IndexDigest;
+import dev.marmot.sqlite.file.content.Reading;
+import dev.marmot.sqlite.file.search.IndexDigest;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;

@@ -3,7 +3,7 @@ package dev.marmot.node.simulation.schema;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.marmot.sqlite.bookkeeping.SchemaRule;
+import dev.marmot.sqlite.file.bookkeeping.SchemaRule;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;

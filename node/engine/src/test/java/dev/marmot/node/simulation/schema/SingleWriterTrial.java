@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.marmot.proto.v1.FeedPiece;
-import dev.marmot.sqlite.bookkeeping.SchemaPace;
-import dev.marmot.sqlite.bookkeeping.SchemaRule;
-import dev.marmot.sqlite.feed.Replay;
+import dev.marmot.sqlite.file.bookkeeping.SchemaPace;
+import dev.marmot.sqlite.file.bookkeeping.SchemaRule;
+import dev.marmot.sqlite.mirror.storage.Replay;
 import dev.marmot.sqlite.schema.TablePatterns;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,8 +1,8 @@
 package dev.marmot.node.simulation.schema;
 
-import dev.marmot.sqlite.db.Query;
-import dev.marmot.sqlite.db.SqliteError;
-import dev.marmot.sqlite.db.Statements;
+import dev.marmot.sqlite.file.db.Query;
+import dev.marmot.sqlite.file.db.SqliteError;
+import dev.marmot.sqlite.file.db.Statements;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;

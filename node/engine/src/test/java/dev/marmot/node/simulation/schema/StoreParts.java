@@ -1,7 +1,7 @@
 package dev.marmot.node.simulation.schema;
 
 import dev.marmot.sqlite.apply.WriteSide;
-import dev.marmot.sqlite.store.SqliteReplicaStore;
+import dev.marmot.sqlite.machine.store.SqliteReplicaStore;
 import java.lang.reflect.Field;
 import java.sql.Connection;
 import java.util.Optional;

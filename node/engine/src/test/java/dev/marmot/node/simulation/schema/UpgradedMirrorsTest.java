@@ -2,9 +2,9 @@ package dev.marmot.node.simulation.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.marmot.node.mirror.MirrorFiles;
+import dev.marmot.node.replication.mirror.MirrorFiles;
 import dev.marmot.raft.file.FileTrees;
-import dev.marmot.sqlite.feed.SpoolSpan;
+import dev.marmot.sqlite.mirror.storage.SpoolSpan;
 import dev.marmot.sqlite.upgrade.MergeUpgrade;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,9 +1,9 @@
 package dev.marmot.node.control.handler;
 
+import dev.marmot.node.cluster.peer.Barrier;
+import dev.marmot.node.common.calls.Limits;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
-import dev.marmot.node.control.Limits;
-import dev.marmot.node.peer.Barrier;
 import dev.marmot.proto.v1.BarrierReply;
 import dev.marmot.proto.v1.BarrierRequest;
 import dev.marmot.raft.Failures;

@@ -1,15 +1,15 @@
 package dev.marmot.node.control.handler;
 
+import dev.marmot.node.cluster.peer.Barrier;
+import dev.marmot.node.common.calls.CallHandlers;
 import dev.marmot.node.config.NodeConfig;
-import dev.marmot.node.control.CallHandlers;
 import dev.marmot.node.control.ControlException;
-import dev.marmot.node.control.Readiness;
-import dev.marmot.node.directory.ReplicatedDirectory;
+import dev.marmot.node.control.api.Readiness;
+import dev.marmot.node.control.directory.ReplicatedDirectory;
+import dev.marmot.node.control.history.HistoryRecorder;
+import dev.marmot.node.control.metrics.Meters;
+import dev.marmot.node.failover.primary.Primaries;
 import dev.marmot.node.feed.event.ChangeEvent;
-import dev.marmot.node.history.HistoryRecorder;
-import dev.marmot.node.metrics.Meters;
-import dev.marmot.node.peer.Barrier;
-import dev.marmot.node.primary.Primaries;
 import dev.marmot.proto.v1.ChangesRequest;
 import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.PrimaryReply;

@@ -1,11 +1,11 @@
 package dev.marmot.node.control.handler;
 
 import dev.marmot.directory.DirectoryView;
-import dev.marmot.node.directory.ReplicatedDirectory;
-import dev.marmot.node.feed.DirectoryArchive;
-import dev.marmot.node.primary.Primaries;
+import dev.marmot.node.backup.feed.DirectoryArchive;
+import dev.marmot.node.common.text.Escapes;
+import dev.marmot.node.control.directory.ReplicatedDirectory;
+import dev.marmot.node.failover.primary.Primaries;
 import dev.marmot.node.replication.lease.Lease;
-import dev.marmot.node.text.Escapes;
 import dev.marmot.proto.v1.DirectoryStatus;
 import dev.marmot.proto.v1.NodeSummary;
 import dev.marmot.proto.v1.PrimaryReply;

@@ -1,7 +1,7 @@
 package dev.marmot.node.control.handler;
 
 import dev.marmot.directory.DirectoryReplica;
-import dev.marmot.node.replica.Replica;
+import dev.marmot.node.common.replica.Replica;
 import dev.marmot.proto.v1.DifferingTable;
 import dev.marmot.proto.v1.DirectoryCheck;
 import dev.marmot.proto.v1.VerifiedNode;

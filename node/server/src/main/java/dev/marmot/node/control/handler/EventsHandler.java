@@ -1,9 +1,9 @@
 package dev.marmot.node.control.handler;
 
+import dev.marmot.node.common.calls.Limits;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
-import dev.marmot.node.control.Limits;
-import dev.marmot.node.events.EventLog;
+import dev.marmot.node.control.events.EventLog;
 import dev.marmot.proto.v1.EventsReply;
 import dev.marmot.proto.v1.EventsRequest;
 import dev.marmot.proto.v1.SetLogLevelReply;

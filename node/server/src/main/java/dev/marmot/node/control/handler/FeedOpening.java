@@ -1,6 +1,6 @@
 package dev.marmot.node.control.handler;
 
-import dev.marmot.node.feed.Feed;
+import dev.marmot.node.backup.feed.Feed;
 import dev.marmot.proto.v1.AddSinkRequest;
 import dev.marmot.proto.v1.ChangesRequest;
 import dev.marmot.proto.v1.RemoveSinkRequest;

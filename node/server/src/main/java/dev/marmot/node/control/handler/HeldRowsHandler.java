@@ -1,8 +1,8 @@
 package dev.marmot.node.control.handler;
 
+import dev.marmot.node.common.calls.Limits;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
-import dev.marmot.node.control.Limits;
 import dev.marmot.node.replication.Replicator;
 import dev.marmot.proto.v1.HeldEntry;
 import dev.marmot.proto.v1.HeldReply;
@@ -12,7 +12,7 @@ import dev.marmot.proto.v1.RetryReply;
 import dev.marmot.proto.v1.RetryRequest;
 import dev.marmot.sqlite.Held;
 import dev.marmot.sqlite.HeldBackRow;
-import dev.marmot.sqlite.store.SqliteReplicaStore;
+import dev.marmot.sqlite.machine.store.SqliteReplicaStore;
 import java.nio.charset.Charset;
 import java.time.Duration;
 import java.util.ArrayList;

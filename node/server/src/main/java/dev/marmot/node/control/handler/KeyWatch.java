@@ -2,9 +2,9 @@ package dev.marmot.node.control.handler;
 
 import dev.marmot.raft.JobThread;
 import dev.marmot.raft.NodeId;
-import dev.marmot.sqlite.keys.KeyLayout;
-import dev.marmot.sqlite.keys.KeyOwner;
-import dev.marmot.sqlite.store.SqliteReplicaStore;
+import dev.marmot.sqlite.file.keys.KeyLayout;
+import dev.marmot.sqlite.file.keys.KeyOwner;
+import dev.marmot.sqlite.machine.store.SqliteReplicaStore;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;

@@ -1,10 +1,10 @@
 package dev.marmot.node.control.handler;
 
-import dev.marmot.node.control.ProtoJson;
+import dev.marmot.node.control.api.ProtoJson;
 import dev.marmot.sqlite.HeldRow;
 import dev.marmot.sqlite.LoggedConflict;
 import dev.marmot.sqlite.RowImage;
-import dev.marmot.sqlite.store.Leftovers;
+import dev.marmot.sqlite.machine.store.Leftovers;
 import io.vertx.core.json.Json;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;

@@ -1,9 +1,9 @@
 package dev.marmot.node.control.handler;
 
+import dev.marmot.node.cluster.peer.PeerWatch;
+import dev.marmot.node.cluster.start.Version;
 import dev.marmot.node.config.NodeConfig;
-import dev.marmot.node.control.Readiness;
-import dev.marmot.node.peer.PeerWatch;
-import dev.marmot.node.start.Version;
+import dev.marmot.node.control.api.Readiness;
 import dev.marmot.proto.v1.MemberStatus;
 import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.proto.v1.NodeSummary;

@@ -1,8 +1,8 @@
 package dev.marmot.node.control.handler;
 
-import dev.marmot.node.peer.PeerWatch;
-import dev.marmot.node.peer.PeerWatch.Peer;
-import dev.marmot.node.start.Version;
+import dev.marmot.node.cluster.peer.PeerWatch;
+import dev.marmot.node.cluster.peer.PeerWatch.Peer;
+import dev.marmot.node.cluster.start.Version;
 import dev.marmot.proto.v1.MemberStatus;
 import dev.marmot.proto.v1.NodeSummary;
 import dev.marmot.raft.Member;

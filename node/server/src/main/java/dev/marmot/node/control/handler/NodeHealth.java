@@ -1,11 +1,11 @@
 package dev.marmot.node.control.handler;
 
+import dev.marmot.node.cluster.peer.PeerWatch;
+import dev.marmot.node.common.runtime.ReplacedJava;
 import dev.marmot.node.control.ControlException;
-import dev.marmot.node.peer.PeerWatch;
-import dev.marmot.node.primary.WriterRole;
+import dev.marmot.node.failover.primary.WriterRole;
 import dev.marmot.node.replication.Replicator;
 import dev.marmot.node.replication.origin.Origin.Progress;
-import dev.marmot.node.runtime.ReplacedJava;
 import dev.marmot.raft.JobThread;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.LogStatus;

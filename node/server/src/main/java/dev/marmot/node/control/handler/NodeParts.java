@@ -1,14 +1,14 @@
 package dev.marmot.node.control.handler;
 
+import dev.marmot.node.cluster.peer.PeerWatch;
 import dev.marmot.node.config.NodeConfig;
-import dev.marmot.node.database.DatabaseReplica;
-import dev.marmot.node.peer.PeerWatch;
-import dev.marmot.node.primary.Primaries;
+import dev.marmot.node.control.database.DatabaseReplica;
+import dev.marmot.node.failover.primary.Primaries;
 import dev.marmot.node.replication.Replicator;
 import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.raft.LogStatus;
 import dev.marmot.raft.RaftNode;
-import dev.marmot.sqlite.store.SqliteReplicaStore;
+import dev.marmot.sqlite.machine.store.SqliteReplicaStore;
 
 /** What of a node is asked for the answers to its operators. Immutable. */
 public record NodeParts(

@@ -1,10 +1,10 @@
 package dev.marmot.node.control.handler;
 
+import dev.marmot.node.common.calls.Faults;
+import dev.marmot.node.common.calls.Limits;
+import dev.marmot.node.common.replica.Replica;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
-import dev.marmot.node.control.Faults;
-import dev.marmot.node.control.Limits;
-import dev.marmot.node.replica.Replica;
 import dev.marmot.node.replication.Replicator;
 import dev.marmot.node.replication.RolledBackException;
 import dev.marmot.node.replication.apply.Fencing;

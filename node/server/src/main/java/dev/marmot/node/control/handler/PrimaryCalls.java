@@ -1,8 +1,8 @@
 package dev.marmot.node.control.handler;
 
-import dev.marmot.node.primary.Primaries;
-import dev.marmot.node.primary.WriteAccess;
-import dev.marmot.node.primary.WriterRole;
+import dev.marmot.node.failover.primary.Primaries;
+import dev.marmot.node.failover.primary.WriteAccess;
+import dev.marmot.node.failover.primary.WriterRole;
 import dev.marmot.proto.v1.DrainReply;
 import dev.marmot.proto.v1.DrainRequest;
 import dev.marmot.proto.v1.MovePrimaryRequest;

@@ -1,8 +1,8 @@
 package dev.marmot.node.control.handler;
 
-import dev.marmot.node.control.CallHandlers;
-import dev.marmot.node.primary.WriteAccess.View;
-import dev.marmot.node.primary.WriterRole;
+import dev.marmot.node.common.calls.CallHandlers;
+import dev.marmot.node.failover.primary.WriteAccess.View;
+import dev.marmot.node.failover.primary.WriterRole;
 import dev.marmot.node.replication.apply.Fencing;
 import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.PrimaryReply;

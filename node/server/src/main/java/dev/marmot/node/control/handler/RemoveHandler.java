@@ -1,6 +1,6 @@
 package dev.marmot.node.control.handler;
 
-import dev.marmot.node.peer.PeerCalls;
+import dev.marmot.node.cluster.peer.PeerCalls;
 import dev.marmot.node.replication.retention.Removal;
 import dev.marmot.proto.v1.RemoveReply;
 import dev.marmot.proto.v1.RemoveRequest;
@@ -37,7 +37,7 @@ final class RemoveHandler {
   private final LongFunction<CompletionStage<Long>> reached;
   private final Supplier<Optional<String>> obstacle;
 
-  /** See {@link dev.marmot.node.primary.Primaries#withoutWrites}. */
+  /** See {@link dev.marmot.node.failover.primary.Primaries#withoutWrites}. */
   @FunctionalInterface
   interface WriteStop {
     CompletionStage<RemoveReply> around(

@@ -1,9 +1,9 @@
 package dev.marmot.node.control.handler;
 
+import dev.marmot.node.common.calls.Limits;
 import dev.marmot.node.config.NodeConfig.SchemaMode;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
-import dev.marmot.node.control.Limits;
 import dev.marmot.node.replication.Replicator;
 import dev.marmot.node.replication.SchemaHold.Waiting;
 import dev.marmot.proto.v1.ApplySchemaReply;
@@ -15,10 +15,10 @@ import dev.marmot.proto.v1.SchemaChangesRequest;
 import dev.marmot.proto.v1.SchemaStatus;
 import dev.marmot.raft.Failures;
 import dev.marmot.sqlite.OrderedSchema;
-import dev.marmot.sqlite.ddl.state.MissingObjects.Missing;
-import dev.marmot.sqlite.ddl.state.SchemaHistory.Made;
-import dev.marmot.sqlite.store.SchemaView;
-import dev.marmot.sqlite.store.SqliteReplicaStore;
+import dev.marmot.sqlite.file.ddl.state.MissingObjects.Missing;
+import dev.marmot.sqlite.file.ddl.state.SchemaHistory.Made;
+import dev.marmot.sqlite.machine.store.SchemaView;
+import dev.marmot.sqlite.machine.store.SqliteReplicaStore;
 import java.nio.charset.Charset;
 import java.time.Duration;
 import java.util.List;

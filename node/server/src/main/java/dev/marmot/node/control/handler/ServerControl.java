@@ -1,9 +1,9 @@
 package dev.marmot.node.control.handler;
 
-import dev.marmot.node.control.ControlPlane;
-import dev.marmot.node.primary.Primaries;
-import dev.marmot.node.primary.WriteAccess;
-import dev.marmot.node.primary.WriterRole;
+import dev.marmot.node.control.api.ControlPlane;
+import dev.marmot.node.failover.primary.Primaries;
+import dev.marmot.node.failover.primary.WriteAccess;
+import dev.marmot.node.failover.primary.WriterRole;
 import java.util.concurrent.CompletionStage;
 
 /** The control API of a node that holds data, as opposed to a witness. Thread-safe. */

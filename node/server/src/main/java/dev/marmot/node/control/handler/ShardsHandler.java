@@ -1,8 +1,8 @@
 package dev.marmot.node.control.handler;
 
+import dev.marmot.node.cluster.peer.PeerWatch;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
-import dev.marmot.node.peer.PeerWatch;
 import dev.marmot.proto.v1.DrainReply;
 import dev.marmot.proto.v1.DrainRequest;
 import dev.marmot.proto.v1.MoveReply;

@@ -1,9 +1,9 @@
 package dev.marmot.node.control.handler;
 
+import dev.marmot.node.common.calls.CallHandlers;
 import dev.marmot.node.config.NodeConfig;
-import dev.marmot.node.control.CallHandlers;
-import dev.marmot.node.history.HistoryRecorder;
-import dev.marmot.node.metrics.Meters;
+import dev.marmot.node.control.history.HistoryRecorder;
+import dev.marmot.node.control.metrics.Meters;
 import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.ShardsRequest;
 import dev.marmot.proto.v1.StatusRequest;

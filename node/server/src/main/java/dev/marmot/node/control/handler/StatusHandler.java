@@ -1,9 +1,9 @@
 package dev.marmot.node.control.handler;
 
+import dev.marmot.node.cluster.start.Version;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.replication.Replicator;
 import dev.marmot.node.replication.origin.Origin.Progress;
-import dev.marmot.node.start.Version;
 import dev.marmot.proto.v1.ConfigReply;
 import dev.marmot.proto.v1.ConfigRequest;
 import dev.marmot.proto.v1.RaftLogStatus;
@@ -17,7 +17,7 @@ import dev.marmot.sqlite.EpochNumber;
 import dev.marmot.sqlite.FileInDoubtException;
 import dev.marmot.sqlite.KeptCounts;
 import dev.marmot.sqlite.ReplicaState;
-import dev.marmot.sqlite.store.SqliteReplicaStore;
+import dev.marmot.sqlite.machine.store.SqliteReplicaStore;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;

@@ -1,12 +1,12 @@
 package dev.marmot.node.control.handler;
 
-import dev.marmot.node.metrics.Meters;
-import dev.marmot.node.start.Version;
+import dev.marmot.node.cluster.start.Version;
+import dev.marmot.node.control.metrics.Meters;
 import dev.marmot.proto.v1.NodeSummary;
 import dev.marmot.raft.LogStatus;
 import dev.marmot.sqlite.FileInDoubtException;
 import dev.marmot.sqlite.KeptCounts;
-import dev.marmot.sqlite.store.SqliteReplicaStore;
+import dev.marmot.sqlite.machine.store.SqliteReplicaStore;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

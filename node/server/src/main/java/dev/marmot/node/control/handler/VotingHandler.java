@@ -1,8 +1,8 @@
 package dev.marmot.node.control.handler;
 
+import dev.marmot.node.cluster.peer.PeerWatch;
+import dev.marmot.node.cluster.peer.PeerWatch.Peer;
 import dev.marmot.node.control.ControlException;
-import dev.marmot.node.peer.PeerWatch;
-import dev.marmot.node.peer.PeerWatch.Peer;
 import dev.marmot.proto.v1.SetVotingReply;
 import dev.marmot.proto.v1.SetVotingRequest;
 import dev.marmot.raft.NodeId;

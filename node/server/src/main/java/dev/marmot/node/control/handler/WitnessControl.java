@@ -2,12 +2,12 @@ package dev.marmot.node.control.handler;
 
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.control.ControlException;
-import dev.marmot.node.control.ControlPlane;
-import dev.marmot.node.control.Readiness;
+import dev.marmot.node.control.api.ControlPlane;
+import dev.marmot.node.control.api.Readiness;
+import dev.marmot.node.control.history.HistoryRecorder;
+import dev.marmot.node.control.metrics.Meters;
+import dev.marmot.node.failover.primary.PrimarySurvey;
 import dev.marmot.node.feed.event.ChangeEvent;
-import dev.marmot.node.history.HistoryRecorder;
-import dev.marmot.node.metrics.Meters;
-import dev.marmot.node.primary.PrimarySurvey;
 import dev.marmot.proto.v1.ChangesRequest;
 import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.raft.NodeId;

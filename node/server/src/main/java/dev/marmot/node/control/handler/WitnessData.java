@@ -1,6 +1,6 @@
 package dev.marmot.node.control.handler;
 
-import dev.marmot.node.witness.WitnessRetention;
+import dev.marmot.node.cluster.witness.WitnessRetention;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.RaftNode;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.marmot.node.feed.event;
 
-import dev.marmot.node.units.Lists;
+import dev.marmot.node.common.units.Lists;
 import dev.marmot.sqlite.schema.TablePatterns;
 import java.util.List;
 import java.util.Map;

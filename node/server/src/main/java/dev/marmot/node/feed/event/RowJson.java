@@ -5,7 +5,7 @@ import com.fasterxml.jackson.core.io.SerializedString;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.TableShape;
-import dev.marmot.sqlite.feed.RowChange;
+import dev.marmot.sqlite.mirror.storage.RowChange;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.IntStream;

@@ -1,10 +1,10 @@
 package dev.marmot.node.feed.event;
 
 import com.fasterxml.jackson.core.JsonGenerator;
-import dev.marmot.sqlite.ddl.model.FileSchema;
-import dev.marmot.sqlite.ddl.model.MigratedColumn;
-import dev.marmot.sqlite.ddl.model.MigratedTable;
-import dev.marmot.sqlite.ddl.model.SchemaObject;
+import dev.marmot.sqlite.file.ddl.FileSchema;
+import dev.marmot.sqlite.file.ddl.MigratedColumn;
+import dev.marmot.sqlite.file.ddl.MigratedTable;
+import dev.marmot.sqlite.file.ddl.SchemaObject;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.Set;

@@ -1,11 +1,11 @@
 package dev.marmot.node.feed.sink;
 
 import com.github.luben.zstd.ZstdOutputStream;
+import dev.marmot.node.common.units.Durations;
+import dev.marmot.node.common.units.Sizes;
 import dev.marmot.node.feed.event.ChangeEvent;
-import dev.marmot.node.units.Durations;
-import dev.marmot.node.units.Sizes;
-import dev.marmot.sqlite.db.PrivateFiles;
-import dev.marmot.sqlite.db.WalSync;
+import dev.marmot.sqlite.file.db.PrivateFiles;
+import dev.marmot.sqlite.file.db.WalSync;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;

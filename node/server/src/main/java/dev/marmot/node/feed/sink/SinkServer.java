@@ -1,7 +1,7 @@
 package dev.marmot.node.feed.sink;
 
-import dev.marmot.node.trust.UrlSecrets;
-import dev.marmot.node.units.UrlAuthority;
+import dev.marmot.node.common.trust.UrlSecrets;
+import dev.marmot.node.common.units.UrlAuthority;
 import java.io.IOException;
 import java.net.Inet6Address;
 import java.net.InetAddress;

@@ -1,8 +1,8 @@
 package dev.marmot.node.feed.sink;
 
+import dev.marmot.node.common.trust.UrlSecrets;
 import dev.marmot.node.feed.event.EventFilter;
 import dev.marmot.node.feed.event.FeedStart;
-import dev.marmot.node.trust.UrlSecrets;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,7 +1,7 @@
 package dev.marmot.node.feed.sink;
 
-import dev.marmot.node.trust.Authorities;
-import dev.marmot.node.trust.KeyedCertificate;
+import dev.marmot.node.common.trust.Authorities;
+import dev.marmot.node.common.trust.KeyedCertificate;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

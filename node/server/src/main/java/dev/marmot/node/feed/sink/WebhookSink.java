@@ -1,8 +1,8 @@
 package dev.marmot.node.feed.sink;
 
+import dev.marmot.node.common.units.Durations;
 import dev.marmot.node.feed.event.ChangeEvent;
 import dev.marmot.node.feed.sink.DeliveryException.Blame;
-import dev.marmot.node.units.Durations;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.ConnectException;

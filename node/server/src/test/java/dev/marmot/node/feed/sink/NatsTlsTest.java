@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import dev.marmot.node.common.trust.Authorities;
+import dev.marmot.node.common.trust.CertificateFolder;
+import dev.marmot.node.common.trust.KeyedCertificate;
 import dev.marmot.node.feed.event.ChangeEvent;
-import dev.marmot.node.trust.Authorities;
-import dev.marmot.node.trust.CertificateFolder;
-import dev.marmot.node.trust.KeyedCertificate;
 import dev.marmot.raft.NodeId;
 import java.io.BufferedReader;
 import java.io.IOException;

@@ -1,0 +1,25 @@
+package dev.marmot.node.control.cli;
+
+import dev.marmot.proto.v1.PositionReply;
+import dev.marmot.proto.v1.PositionRequest;
+import picocli.CommandLine.Command;
+
+/** {@code marmot position}. Confined to the main thread. */
+@Command(
+    description =
+        "Prints a position that covers this node's commits. Waits until they are"
+            + " committed to the order log. Pass the position to `marmot wait` on another node.",
+    mixinStandardHelpOptions = true)
+final class PositionCommand extends ReplyCommand {
+  PositionCommand(Environment environment) {
+    super(environment);
+  }
+
+  @Override
+  ExitCode run() {
+    PositionReply reply =
+        node().change(stub -> stub.position(PositionRequest.getDefaultInstance()));
+    tell(reply, reply.getPosition());
+    return ExitCode.OK;
+  }
+}

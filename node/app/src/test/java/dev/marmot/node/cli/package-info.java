@@ -1,4 +1,0 @@
-@NullMarked
-package dev.marmot.node.cli;
-
-import org.jspecify.annotations.NullMarked;

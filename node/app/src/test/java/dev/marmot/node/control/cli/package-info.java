@@ -1,0 +1,4 @@
+@NullMarked
+package dev.marmot.node.control.cli;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** A node's mirror, which merging, the feed, snapshot stores and rollbacks share. */
-@NullMarked
-package dev.marmot.node.mirror;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * The snapshot store: snapshots and the changes between them, away from the cluster ({@link
- * dev.marmot.node.archive.Archive}). Calls block the thread of whoever makes them.
- */
-@NullMarked
-package dev.marmot.node.archive;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,8 @@
+/**
+ * Restores a backup into the running cluster, and manages what a node has set aside
+ * (docs/internals/restore.md).
+ */
+@NullMarked
+package dev.marmot.node.backup.restore;
+
+import org.jspecify.annotations.NullMarked;

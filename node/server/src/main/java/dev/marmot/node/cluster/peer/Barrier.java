@@ -1,0 +1,93 @@
+package dev.marmot.node.cluster.peer;
+
+import dev.marmot.node.common.replica.Replica;
+import dev.marmot.raft.Failures;
+import dev.marmot.raft.Member;
+import dev.marmot.raft.NodeId;
+import dev.marmot.raft.RaftNode;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Everything that was committed anywhere before the call is visible here, and this node's own
+ * commits are on the others. Immutable.
+ *
+ * <p>Every node has its committed changes ordered and says where that ended; this node waits for
+ * the furthest of those positions, and the others for this node's own.
+ */
+public final class Barrier {
+  private final RaftNode raft;
+  private final NodeId self;
+  private final Replica replica;
+
+  public Barrier(RaftNode raft, NodeId self, Replica replica) {
+    this.raft = raft;
+    this.self = self;
+    this.replica = replica;
+  }
+
+  /**
+   * Completes with the position that covers everything; exceptionally with a message that names the
+   * node that did not answer. Until it completes nothing is known; calling again is safe.
+   */
+  public CompletionStage<Long> pass(Duration timeout) {
+    long deadline = System.nanoTime() + timeout.toNanos();
+    List<CompletableFuture<Long>> flushed = new ArrayList<>();
+    CompletableFuture<Long> own = new CompletableFuture<>();
+    for (Member member : raft.servers()) {
+      CompletableFuture<Long> flush =
+          named(member, PeerCalls.flush(raft, member.id(), receivers(member.id()), timeout));
+      flushed.add(flush);
+      if (member.id().equals(self)) {
+        own = flush;
+      }
+    }
+    CompletableFuture<Long> mine = own;
+    return all(flushed)
+        .thenCompose(
+            everything ->
+                replica
+                    .reached(everything)
+                    .orTimeout(Math.max(1, deadline - System.nanoTime()), TimeUnit.NANOSECONDS)
+                    .thenCombine(onOthers(mine.join(), deadline), (reached, unused) -> everything));
+  }
+
+  /** Who must have a node's conflict log. Only the links of this node are needed for that. */
+  private List<NodeId> receivers(NodeId node) {
+    return node.equals(self)
+        ? raft.servers().stream().map(Member::id).filter(id -> !id.equals(self)).toList()
+        : List.of(self);
+  }
+
+  private CompletableFuture<Long> onOthers(long position, long deadline) {
+    Duration left = Duration.ofNanos(Math.max(1, deadline - System.nanoTime()));
+    List<CompletableFuture<Long>> reached = new ArrayList<>();
+    for (Member member : raft.servers()) {
+      reached.add(named(member, PeerCalls.await(raft, member.id(), position, left)));
+    }
+    return all(reached);
+  }
+
+  private static CompletableFuture<Long> named(Member member, CompletableFuture<Long> call) {
+    return call.exceptionally(
+        failure -> {
+          Throwable cause = Failures.root(failure);
+          throw new CompletionException(
+              new IllegalStateException(
+                  "node %d at %s did not confirm: %s"
+                      .formatted(member.id().value(), member.address(), cause.getMessage()),
+                  cause));
+        });
+  }
+
+  /** The largest of the answers. */
+  private static CompletableFuture<Long> all(List<CompletableFuture<Long>> calls) {
+    return CompletableFuture.allOf(calls.toArray(CompletableFuture[]::new))
+        .thenApply(unused -> calls.stream().mapToLong(CompletableFuture::join).max().orElseThrow());
+  }
+}

@@ -1,0 +1,96 @@
+package dev.marmot.node.control.database;
+
+import dev.marmot.node.control.ControlException;
+import dev.marmot.node.control.ControlException.Kind;
+import dev.marmot.node.replication.Replicator;
+import dev.marmot.sqlite.capture.OversizedWrite;
+import dev.marmot.sqlite.file.db.WaitingClients;
+import dev.marmot.sqlite.machine.store.SqliteReplicaStore;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongFunction;
+import java.util.function.Supplier;
+
+/** Confirms that the next primary will have what the application has committed. Thread-safe. */
+final class Confirmations {
+  private final Replicator replicator;
+  private final SqliteReplicaStore store;
+  private final WaitingClients clients;
+  private final SharedFlush shared;
+  private volatile Supplier<Optional<CompletableFuture<?>>> comparison = Optional::empty;
+
+  Confirmations(
+      Replicator replicator,
+      SqliteReplicaStore store,
+      WaitingClients clients,
+      LongFunction<CompletableFuture<Long>> shareConflicts) {
+    this.replicator = replicator;
+    this.store = store;
+    this.clients = clients;
+    this.shared =
+        new SharedFlush(
+            store::stamp,
+            receipt -> replicator.order(receipt).thenCompose(shareConflicts::apply),
+            () -> replicator.state().position());
+  }
+
+  void await(Supplier<Optional<CompletableFuture<?>>> leftOutRows) {
+    comparison = leftOutRows;
+  }
+
+  /** Runs a wait as a client's, so that a series of migrations cannot hold it up for long. */
+  void asClient(Runnable wait) {
+    clients.add();
+    try {
+      wait.run();
+    } finally {
+      clients.remove(false);
+    }
+  }
+
+  /**
+   * Completes when the file has applied the order log up to a position, and then the commits that
+   * had not seen all of that.
+   */
+  CompletableFuture<Long> merged(long position) {
+    return replicator
+        .reached(Math.max(position, replicator.newestPosition()))
+        .thenCompose(reached -> replicator.flush());
+  }
+
+  /** For the commits from now on. */
+  Supplier<CompletableFuture<Long>> begin() {
+    BooleanSupplier receipt = replicator.receipt();
+    Optional<OversizedWrite> before = store.lastOversizedWrite();
+    return () -> {
+      clients.add();
+      CompletableFuture<Long> confirmed =
+          flush(receipt).thenApply(position -> unlessOversized(before, position));
+      var unused = confirmed.whenComplete((position, failure) -> clients.remove(failure == null));
+      return confirmed;
+    };
+  }
+
+  private CompletableFuture<Long> flush(BooleanSupplier receipt) {
+    return shared
+        .order(receipt)
+        .thenCompose(
+            position ->
+                comparison
+                    .get()
+                    .map(compared -> compared.thenCompose(done -> flush(receipt)))
+                    .orElseGet(() -> CompletableFuture.completedFuture(position)));
+  }
+
+  private long unlessOversized(Optional<OversizedWrite> before, long position) {
+    Optional<OversizedWrite> now = store.lastOversizedWrite();
+    if (now.isPresent() && !now.equals(before)) {
+      throw new ControlException(
+          Kind.FAILED,
+          "cannot replicate %s: it is larger than --max-row-bytes; make it smaller, delete it, or raise that limit on all nodes"
+              .formatted(now.get().describe()));
+    }
+    return position;
+  }
+}

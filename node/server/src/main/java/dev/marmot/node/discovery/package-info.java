@@ -1,8 +1,0 @@
-/**
- * Finding the other nodes by the DNS or a file: before the start ({@link
- * dev.marmot.node.discovery.Discovery}), and on a thread of its own while one is missed.
- */
-@NullMarked
-package dev.marmot.node.discovery;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** What happened on this node lately: {@code EventLog} keeps what the node logged. */
-@NullMarked
-package dev.marmot.node.events;
-
-import org.jspecify.annotations.NullMarked;

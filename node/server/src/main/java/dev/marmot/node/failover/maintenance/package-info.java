@@ -1,0 +1,8 @@
+/**
+ * Keeps the application stopped in the whole cluster, for an operator or a restore
+ * (docs/internals/restore.md).
+ */
+@NullMarked
+package dev.marmot.node.failover.maintenance;
+
+import org.jspecify.annotations.NullMarked;

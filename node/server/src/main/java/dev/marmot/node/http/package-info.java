@@ -1,5 +1,0 @@
-/** The setup of Vert.x that the control API, the proxy and the sample application share. */
-@NullMarked
-package dev.marmot.node.http;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,9 +1,0 @@
-/**
- * Join tokens, node ids and certificate renewal (docs/decisions/0013-join-tokens.md). The main type
- * is {@link dev.marmot.node.join.Registrar}, with the thread {@code n1-registrar}. Applicants are
- * served on the threads of the Raft port.
- */
-@NullMarked
-package dev.marmot.node.join;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * Keeps the application stopped in the whole cluster, for an operator or a restore
- * (docs/internals/restore.md).
- */
-@NullMarked
-package dev.marmot.node.maintenance;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,9 +1,0 @@
-/**
- * What {@code /metrics} says, in the text format of Prometheus. {@link
- * dev.marmot.node.metrics.Meters} is told how long the steps of replication take; {@code
- * StateMeters} has the rest from what a node answers to its operators.
- */
-@NullMarked
-package dev.marmot.node.metrics;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,9 +1,0 @@
-package dev.marmot.node.primary;
-
-/** What a node is to its application. */
-public enum WriterRole {
-  /** All nodes write. */
-  WRITER,
-  PRIMARY,
-  STANDBY
-}

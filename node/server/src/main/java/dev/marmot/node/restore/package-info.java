@@ -1,8 +1,0 @@
-/**
- * Restores a backup into the running cluster, and manages what a node has set aside
- * (docs/internals/restore.md).
- */
-@NullMarked
-package dev.marmot.node.restore;
-
-import org.jspecify.annotations.NullMarked;

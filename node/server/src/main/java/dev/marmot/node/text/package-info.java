@@ -1,7 +1,0 @@
-/**
- * Text at the edges of the process: files that people write, and output that they read. No threads.
- */
-@NullMarked
-package dev.marmot.node.text;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,9 +1,0 @@
-/**
- * The files by which nodes and people are recognised: certificates, the cluster secret, users. Each
- * is read again when it changes ({@link dev.marmot.node.trust.Watched}), on the thread of whoever
- * asks.
- */
-@NullMarked
-package dev.marmot.node.trust;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,3 @@
+/** Tests of what nodes ask each other. */
+@org.jspecify.annotations.NullMarked
+package dev.marmot.node.cluster.peer;

@@ -1,0 +1,3 @@
+/** Tests of how snapshots travel. */
+@org.jspecify.annotations.NullMarked
+package dev.marmot.node.cluster.snapshot;

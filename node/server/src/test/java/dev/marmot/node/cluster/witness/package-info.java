@@ -1,0 +1,3 @@
+/** Tests of the witness. */
+@org.jspecify.annotations.NullMarked
+package dev.marmot.node.cluster.witness;

@@ -1,0 +1,5 @@
+/** Tests. */
+@NullMarked
+package dev.marmot.node.common.trust;
+
+import org.jspecify.annotations.NullMarked;

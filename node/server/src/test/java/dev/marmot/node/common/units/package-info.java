@@ -1,0 +1,4 @@
+@NullMarked
+package dev.marmot.node.common.units;
+
+import org.jspecify.annotations.NullMarked;

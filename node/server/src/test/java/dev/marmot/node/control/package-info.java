@@ -1,4 +1,0 @@
-@NullMarked
-package dev.marmot.node.control;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.marmot.node.exec;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.marmot.node.failover.proxy;
+
+import org.jspecify.annotations.NullMarked;

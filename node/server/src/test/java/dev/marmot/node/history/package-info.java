@@ -1,5 +1,0 @@
-/** Tests. */
-@NullMarked
-package dev.marmot.node.history;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** What is measured, and what the documents say of it. */
-@NullMarked
-package dev.marmot.node.metrics;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,3 +1,0 @@
-/** Tests of what nodes ask each other. */
-@org.jspecify.annotations.NullMarked
-package dev.marmot.node.peer;

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.marmot.node.proxy;
-
-import org.jspecify.annotations.NullMarked;

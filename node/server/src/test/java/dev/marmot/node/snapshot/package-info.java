@@ -1,3 +1,0 @@
-/** Tests of how snapshots travel. */
-@org.jspecify.annotations.NullMarked
-package dev.marmot.node.snapshot;

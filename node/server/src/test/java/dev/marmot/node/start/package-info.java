@@ -1,3 +1,0 @@
-/** Tests of {@code dev.marmot.node.start}. */
-@org.jspecify.annotations.NullMarked
-package dev.marmot.node.start;

@@ -1,5 +1,0 @@
-/** Tests. */
-@NullMarked
-package dev.marmot.node.trust;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package dev.marmot.node.units;
-
-import org.jspecify.annotations.NullMarked;

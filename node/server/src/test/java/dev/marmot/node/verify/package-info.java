@@ -1,3 +1,0 @@
-/** Tests of how nodes are compared. */
-@org.jspecify.annotations.NullMarked
-package dev.marmot.node.verify;

@@ -1,3 +1,0 @@
-/** Tests of the witness. */
-@org.jspecify.annotations.NullMarked
-package dev.marmot.node.witness;

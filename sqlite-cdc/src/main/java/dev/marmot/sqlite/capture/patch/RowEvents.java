@@ -1,0 +1,168 @@
+package dev.marmot.sqlite.capture.patch;
+
+import dev.marmot.sqlite.RowEvent;
+import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.file.codec.ChangeSetCodec;
+import dev.marmot.sqlite.file.db.Query;
+import dev.marmot.sqlite.file.db.Statements;
+import dev.marmot.sqlite.schema.Sql;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.ObjLongConsumer;
+
+/**
+ * The stored history of a mirror. A row without a kind holds the inverses of one change set.
+ * Confined to the thread of its connection.
+ */
+public final class RowEvents {
+  private static final String SELECT =
+      "SELECT id,position,file,kind,before,after FROM __marmot__event ";
+
+  private static final String OF_KEY =
+      withKey("former_key") + " UNION " + withKey("new_key") + " ORDER BY id";
+
+  /** The rows after a position; the newest are found without an index. */
+  private static final String AFTER =
+      "id>ifnull((SELECT id FROM __marmot__event WHERE position<=?1 ORDER BY id DESC LIMIT 1),0)";
+
+  private final Query add;
+  private final Query clear;
+  private final Query ofKey;
+  private final Query ofTable;
+
+  private final Query addInverses;
+  private final Query inverses;
+
+  public RowEvents(Connection connection) throws SQLException {
+    clear = new Query(connection, "DELETE FROM __marmot__event");
+    add = new Query(connection, "INSERT INTO __marmot__event VALUES(NULL,?1,?2,?3,?4,?5,?6,?7,?8)");
+    ofKey = new Query(connection, OF_KEY);
+    ofTable = new Query(connection, SELECT + "WHERE " + AFTER + " AND tbl=?2 ORDER BY id");
+
+    addInverses =
+        new Query(connection, "INSERT INTO __marmot__event(position,file,before) VALUES(?1,?2,?3)");
+    inverses =
+        new Query(
+            connection,
+            "SELECT position,before FROM __marmot__event WHERE "
+                + AFTER
+                + " AND kind IS NULL AND file<>?2 ORDER BY id DESC");
+  }
+
+  /** Positions rise with the ids, so the index is read only back to position ?2. */
+  private static String withKey(String column) {
+    return SELECT
+        + ("WHERE %1$s=?1 AND id>ifnull((SELECT id FROM __marmot__event"
+                + " WHERE %1$s=?1 AND position<=?2 ORDER BY id DESC LIMIT 1),0)")
+            .formatted(column);
+  }
+
+  public static void create(Connection connection) throws SQLException {
+    for (String object :
+        List.of(
+            "TABLE IF NOT EXISTS __marmot__event(id INTEGER PRIMARY KEY, position, file, kind, tbl,"
+                + " former_key, new_key, before, after)",
+            "INDEX IF NOT EXISTS __marmot__event_former ON __marmot__event(former_key) WHERE former_key NOT NULL",
+            "INDEX IF NOT EXISTS __marmot__event_new ON __marmot__event(new_key) WHERE new_key NOT NULL")) {
+      Statements.execute(connection, "CREATE " + object);
+    }
+  }
+
+  /** Forgets those that have left the writer window. */
+  public static void trim(Connection connection, long windowStart) throws SQLException {
+    Statements.execute(
+        connection,
+        ("DELETE FROM __marmot__event WHERE id<ifnull("
+                + "(SELECT id FROM __marmot__event WHERE position>=%d ORDER BY id LIMIT 1),1<<62)")
+            .formatted(windowStart));
+  }
+
+  /** Replaces the events of a copy with those of a mirror up to a position. */
+  static void copy(Connection mirror, Connection copy, long position) throws SQLException {
+    Statements.execute(copy, "DELETE FROM __marmot__event");
+    try (Statement select = mirror.createStatement();
+        ResultSet events =
+            select.executeQuery("SELECT * FROM __marmot__event WHERE position<=" + position)) {
+      int columns = events.getMetaData().getColumnCount();
+      try (PreparedStatement insert =
+          copy.prepareStatement(
+              "INSERT INTO __marmot__event VALUES(?" + ",?".repeat(columns - 1) + ")")) {
+        while (events.next()) {
+          for (int i = 1; i <= columns; i++) {
+            insert.setObject(i, events.getObject(i));
+          }
+          insert.executeUpdate();
+        }
+      }
+    }
+  }
+
+  public void add(RowEvent event) throws SQLException {
+    add.bind(1, event.position())
+        .bind(2, event.file())
+        .bind(3, event.kind().name())
+        .bind(4, Sql.fold(event.before().table()))
+        .bind(5, event.before().keyHash())
+        .bind(6, event.after().keyHash())
+        .bind(7, ChangeSetCodec.encode(List.of(event.before())))
+        .bind(8, ChangeSetCodec.encode(List.of(event.after())))
+        .update();
+  }
+
+  public void clear() throws SQLException {
+    clear.update();
+  }
+
+  public List<RowEvent> ofKey(long keyHash, long after) throws SQLException {
+    return read(ofKey.bind(1, keyHash).bind(2, after));
+  }
+
+  /** All events of a key, on a connection that cannot write. */
+  public static List<RowEvent> ofKey(Connection connection, long keyHash) throws SQLException {
+    try (Query query = new Query(connection, OF_KEY)) {
+      return read(query.bind(1, keyHash).bind(2, -1));
+    }
+  }
+
+  public List<RowEvent> ofTable(String table, long after) throws SQLException {
+    return read(ofTable.bind(1, after).bind(2, Sql.fold(table)));
+  }
+
+  public void addInverses(long position, long file, List<RowImage> rows) throws SQLException {
+    addInverses.bind(1, position).bind(2, file).bind(3, ChangeSetCodec.encode(rows)).update();
+  }
+
+  public void forEachInverse(long from, long file, ObjLongConsumer<RowImage> visitor)
+      throws SQLException {
+    inverses
+        .bind(1, from - 1)
+        .bind(2, file)
+        .forEach(
+            row -> {
+              for (RowImage inverse : ChangeSetCodec.decode(row.bytes(1))) {
+                visitor.accept(inverse, row.number(0));
+              }
+            });
+  }
+
+  private static List<RowEvent> read(Query query) throws SQLException {
+    List<RowEvent> found = new ArrayList<>();
+    query.forEach(row -> found.add(read(row)));
+    return found;
+  }
+
+  private static RowEvent read(Query.Row row) throws SQLException {
+    return new RowEvent(
+        row.number(0),
+        row.number(1),
+        row.number(2),
+        RowEvent.Kind.valueOf(row.text(3)),
+        ChangeSetCodec.decode(row.bytes(4)).get(0),
+        ChangeSetCodec.decode(row.bytes(5)).get(0));
+  }
+}

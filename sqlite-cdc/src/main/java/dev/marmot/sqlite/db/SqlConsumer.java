@@ -1,9 +1,0 @@
-package dev.marmot.sqlite.db;
-
-import java.sql.SQLException;
-
-/** Takes a value, and may run statements for it. */
-@FunctionalInterface
-public interface SqlConsumer<T> {
-  void accept(T value) throws SQLException;
-}

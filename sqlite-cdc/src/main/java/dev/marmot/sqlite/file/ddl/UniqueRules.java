@@ -1,0 +1,61 @@
+package dev.marmot.sqlite.file.ddl;
+
+import dev.marmot.sqlite.file.ddl.TableText.Definition;
+import dev.marmot.sqlite.schema.Sql;
+import dev.marmot.sqlite.schema.SqlTokens.Token;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/** What allows a value only once in a table, whatever its columns are called. Pure functions. */
+final class UniqueRules {
+  private UniqueRules() {}
+
+  /** The table's text without the UNIQUE constraints that it did not have under another schema. */
+  static TableText withoutNew(MigratedTable table, MigratedTable was) {
+    Set<List<String>> old = of(was);
+    TableText text = TableText.parse(table.sql());
+    return text.withoutUnique(definition -> !old.contains(rule(definition, table, text)));
+  }
+
+  private static Set<List<String>> of(MigratedTable table) {
+    Set<List<String>> rules = new HashSet<>();
+    TableText text = TableText.parse(table.sql());
+    for (Definition column : text.columns()) {
+      if (column.tokens().stream().anyMatch(UniqueRules::isUnique)) {
+        rules.add(rule(column.tokens(), table, text));
+      }
+    }
+    for (Definition constraint : text.constraints()) {
+      if (constraint.tokens().stream().anyMatch(UniqueRules::isUnique)) {
+        rules.add(rule(constraint.tokens(), table, text));
+      }
+    }
+    return rules;
+  }
+
+  private static boolean isUnique(Token token) {
+    return token.is("UNIQUE") || token.is("PRIMARY");
+  }
+
+  /** Names of columns are replaced by their identities, and by what is declared of them. */
+  private static List<String> rule(List<Token> tokens, MigratedTable table, TableText text) {
+    return tokens.stream()
+        .map(
+            token ->
+                table
+                    .column(token.value())
+                    .map(column -> column.id() + declared(column.name(), text))
+                    .orElse(Sql.fold(token.value())))
+        .toList();
+  }
+
+  private static String declared(String column, TableText text) {
+    return text.columns().stream()
+        .filter(definition -> definition.is(column))
+        .map(d -> CanonicalText.of(text.sql(), d.tokens().subList(1, d.tokens().size())))
+        .map(words -> String.join(" ", words))
+        .findFirst()
+        .orElse("");
+  }
+}

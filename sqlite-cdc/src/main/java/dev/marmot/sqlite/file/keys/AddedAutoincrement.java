@@ -1,0 +1,97 @@
+package dev.marmot.sqlite.file.keys;
+
+import dev.marmot.sqlite.file.db.Query;
+import dev.marmot.sqlite.file.db.SchemaEdit;
+import dev.marmot.sqlite.file.db.Statements;
+import dev.marmot.sqlite.file.settings.ClusterSettings;
+import dev.marmot.sqlite.schema.Autoincrement;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+
+/**
+ * Adds AUTOINCREMENT to tables of the application, and takes it away. Only their text changes. Pure
+ * functions of a connection.
+ */
+public final class AddedAutoincrement {
+  private AddedAutoincrement() {}
+
+  /**
+   * The new text of a table.
+   *
+   * @param place its rowid in {@code sqlite_schema}, which has no index for names
+   */
+  public record Text(long place, String table, String sql) {}
+
+  /**
+   * The texts that have to change.
+   *
+   * @param tables that shall have AUTOINCREMENT; all others shall be as the application declared
+   *     them
+   */
+  public static List<Text> due(Connection connection, Set<String> tables) throws SQLException {
+    // A node of format 3 that copies this file would take the longer text for a migration.
+    UnaryOperator<String> mark =
+        ClusterSettings.load(connection).isPresent()
+            ? Autoincrement::withPlainKeyName
+            : Autoincrement::marked;
+    List<Text> texts = new ArrayList<>();
+    try (Query query =
+        new Query(
+            connection,
+            "SELECT name,sql,rowid FROM main.sqlite_schema WHERE type='table' AND rootpage>0")) {
+      query.forEach(
+          row -> {
+            String sql = row.text(1);
+            String declared = Autoincrement.unmarked(sql);
+            String wanted = tables.contains(row.text(0)) ? mark.apply(declared) : declared;
+            if (!wanted.equals(sql)) {
+              texts.add(new Text(row.number(2), row.text(0), wanted));
+            }
+          });
+    }
+    return texts;
+  }
+
+  /** Writes what is {@link #due}. In a transaction, in a file that has {@code sqlite_sequence}. */
+  public static void set(Connection connection, Set<String> tables) throws SQLException {
+    List<Text> texts = due(connection, tables);
+    if (texts.isEmpty()) {
+      return;
+    }
+    SchemaEdit.run(
+        connection,
+        1,
+        () -> {
+          try (Query text =
+                  new Query(connection, "UPDATE main.sqlite_schema SET sql=?2 WHERE rowid=?1");
+              Query forget =
+                  new Query(connection, "DELETE FROM main.sqlite_sequence WHERE name=?1")) {
+            for (Text one : texts) {
+              text.bind(1, one.place()).bind(2, one.sql()).update();
+              if (!tables.contains(one.table())) {
+                forget.bind(1, one.table()).update();
+              }
+            }
+          }
+        });
+  }
+
+  /** Drops {@code sqlite_sequence} if no table needs it. SQLite refuses that under its own name. */
+  public static void dropUnusedCounters(Connection connection) throws SQLException {
+    if (Autoincrement.tables(connection).isEmpty()) {
+      SchemaEdit.run(
+          connection,
+          1,
+          () ->
+              Statements.execute(
+                  connection,
+                  "UPDATE main.sqlite_schema SET name='__marmot__unused',tbl_name='__marmot__unused',"
+                      + "sql='CREATE TABLE __marmot__unused(name,seq)' WHERE name='sqlite_sequence'"));
+      Statements.execute(connection, "DROP TABLE IF EXISTS main.__marmot__unused");
+    }
+  }
+}

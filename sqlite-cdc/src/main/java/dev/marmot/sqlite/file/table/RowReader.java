@@ -1,0 +1,258 @@
+package dev.marmot.sqlite.file.table;
+
+import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.TableShape;
+import dev.marmot.sqlite.file.db.CastQuery;
+import dev.marmot.sqlite.file.db.CastQuery.Parameters;
+import dev.marmot.sqlite.file.db.Query;
+import dev.marmot.sqlite.schema.Sql;
+import dev.marmot.sqlite.schema.TableSchema;
+import dev.marmot.sqlite.schema.TableSchema.KeyColumn;
+import dev.marmot.sqlite.schema.TableSchema.KeyKind;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Reads rows of one table by key. Confined to the thread of its connection. */
+public final class RowReader implements AutoCloseable {
+  /**
+   * Most bytes of a key. Keys are kept in lists, maps and the change log, so a larger one is read
+   * as NULL: it identifies no row, and its row does not travel.
+   */
+  public static final int MOST_KEY_BYTES = 1 << 20;
+
+  private final TableSchema schema;
+  private final long mostBytes;
+  private final int keys;
+  private final CastQuery find;
+  private final CastQuery logged;
+  private final CastQuery range;
+
+  /**
+   * @param mostBytes rows with more bytes are not read: only their key and their size are known
+   */
+  public RowReader(Connection connection, TableSchema schema, long mostBytes) {
+    this.schema = schema;
+    this.mostBytes = mostBytes;
+    this.keys = keyArity(schema);
+    this.find =
+        new CastQuery(
+            connection, p -> selectAll(schema, mostBytes) + " WHERE " + keyCondition(schema, p));
+    this.logged = new CastQuery(connection, p -> selectLogged(schema, mostBytes));
+    this.range =
+        new CastQuery(
+            connection,
+            p ->
+                selectAll(schema, mostBytes)
+                    + " WHERE %1$s BETWEEN ?1 AND ?2 ORDER BY %1$s"
+                        .formatted(column(schema, keyNames(schema).get(0))));
+  }
+
+  /** How many values identify a row. */
+  public static int keyArity(TableSchema schema) {
+    return schema.keyKind() == KeyKind.ROWID ? 1 : schema.key().size();
+  }
+
+  /** The rows of a table as {@link #read} wants them. */
+  public String selectAll() {
+    return selectAll(schema, mostBytes);
+  }
+
+  /**
+   * The text that reads the key, the other columns, the row's size, and the rowid where it is not
+   * the key. SQLite tells the size of a value without reading it, and so does not even load what is
+   * too large.
+   */
+  private static String selectAll(TableSchema schema, long mostBytes) {
+    return "SELECT " + columns(schema, mostBytes) + " FROM main." + Sql.quote(schema.name());
+  }
+
+  /**
+   * The same of the rows that a stretch of the change log names, and last the number of the log's
+   * row.
+   */
+  private static String selectLogged(TableSchema schema, long mostBytes) {
+    return ("SELECT %s,__marmot_change_log.seq FROM main.__marmot_change_log CROSS JOIN main.%s ON %s"
+            + " WHERE __marmot_change_log.seq BETWEEN ?1 AND ?2 ORDER BY __marmot_change_log.seq")
+        .formatted(columns(schema, mostBytes), Sql.quote(schema.name()), isLogged(schema));
+  }
+
+  /**
+   * The condition that a row of the table has the key in a row of the change log. With its sign a
+   * key of the log has no affinity, as a parameter has none (sqlite.org/datatype3.html, section
+   * 3.2).
+   */
+  public static String isLogged(TableSchema schema) {
+    List<String> terms = new ArrayList<>();
+    for (String key : keyNames(schema)) {
+      int i = terms.size();
+      String collation =
+          schema.keyKind() == KeyKind.ROWID
+              ? ""
+              : " COLLATE " + Sql.quote(schema.key().get(i).collation());
+      terms.add(column(schema, key) + collation + "=+__marmot_change_log.k" + i);
+    }
+    return String.join(" AND ", terms);
+  }
+
+  private static String columns(TableSchema schema, long mostBytes) {
+    List<String> columns = new ArrayList<>();
+    boolean rowidKey = schema.keyKind() == KeyKind.ROWID || schema.keyKind() == KeyKind.ROWID_ALIAS;
+    for (String key : keyNames(schema)) {
+      columns.add(rowidKey ? column(schema, key) : bounded(schema, key, MOST_KEY_BYTES));
+    }
+    schema.columns().forEach(name -> columns.add(bounded(schema, name, mostBytes)));
+    List<String> sizes =
+        Stream.concat(
+                rowidKey ? Stream.empty() : keyNames(schema).stream(), schema.columns().stream())
+            .map(name -> "ifnull(octet_length(" + column(schema, name) + "),0)")
+            .toList();
+    columns.add(sizes.isEmpty() ? "0" : Sql.balanced(sizes, "+"));
+    if (schema.keyKind() == KeyKind.DECLARED) {
+      columns.add(column(schema, schema.rowidName().orElseThrow()));
+    }
+    return String.join(",", columns);
+  }
+
+  /** No alias stands for the table: the condition of a partial index may name it. */
+  private static String column(TableSchema schema, String name) {
+    return Sql.quote(schema.name()) + "." + Sql.quote(name);
+  }
+
+  private static String bounded(TableSchema schema, String name, long mostBytes) {
+    return "CASE WHEN octet_length(%1$s)>%2$d THEN NULL ELSE %1$s END"
+        .formatted(column(schema, name), mostBytes);
+  }
+
+  /** Names of what identifies a row, the rowid's own name for a rowid key. */
+  public static List<String> keyNames(TableSchema schema) {
+    return schema.keyKind() == KeyKind.ROWID
+        ? List.of(schema.rowidName().orElseThrow())
+        : schema.key().stream().map(KeyColumn::name).toList();
+  }
+
+  /**
+   * The condition for one row by its key, parameters from 1. The table's column stands on the left
+   * with the collation of the key's index, so that the index decides what is equal
+   * (docs/internals/sqlite.md#which-keys-are-equal).
+   */
+  public static String keyCondition(TableSchema schema, Parameters parameters) {
+    if (schema.keyKind() == KeyKind.ROWID) {
+      return Sql.quote(schema.rowidName().orElseThrow()) + " = ?1";
+    }
+    List<String> terms = new ArrayList<>();
+    for (KeyColumn column : schema.key()) {
+      terms.add(
+          Sql.quote(column.name())
+              + " COLLATE "
+              + Sql.quote(column.collation())
+              + " = "
+              + parameters.at(terms.size() + 1));
+    }
+    return String.join(" AND ", terms);
+  }
+
+  /** The row with this key, or null. */
+  @Nullable
+  public StoredRow find(List<SqliteValue> key) throws SQLException {
+    StoredRow[] found = new StoredRow[1];
+    find.bind(key)
+        .whileTrue(
+            row -> {
+              found[0] = read(row);
+              return false;
+            });
+    return found[0];
+  }
+
+  /** Looks at a row that the change log names. */
+  public interface Logged {
+    /**
+     * Says whether it wants more.
+     *
+     * @param bytes of the row's values
+     */
+    boolean visit(long seq, StoredRow row, long bytes);
+  }
+
+  /** The rows that these rows of the change log name, which are all of this table, in order. */
+  public void findLogged(long first, long last, Logged visitor) throws SQLException {
+    int size = keys + schema.columns().size();
+    int seq = size + (schema.keyKind() == KeyKind.DECLARED ? 2 : 1);
+    logged
+        .bind(List.of(new SqliteValue.Int(first), new SqliteValue.Int(last)))
+        .whileTrue(
+            row -> {
+              long bytes = row.number(size);
+              return visitor.visit(row.number(seq), read(row, bytes), bytes);
+            });
+  }
+
+  /**
+   * The rows in a range of rowids, in order, if the rowid is the key. The visitor gets it as the
+   * number.
+   */
+  public void findRange(long first, long last, Logged visitor) throws SQLException {
+    int size = keys + schema.columns().size();
+    range
+        .bind(List.of(new SqliteValue.Int(first), new SqliteValue.Int(last)))
+        .whileTrue(
+            row -> {
+              long bytes = row.number(size);
+              StoredRow found = read(row, bytes);
+              return visitor.visit(((SqliteValue.Int) found.key().get(0)).value(), found, bytes);
+            });
+  }
+
+  /** The row under the cursor of a query that begins with {@link #selectAll}. */
+  public StoredRow read(Query.Row row) throws SQLException {
+    return read(row, row.number(keys + schema.columns().size()));
+  }
+
+  private StoredRow read(Query.Row row, long bytes) throws SQLException {
+    int columns = schema.columns().size();
+    long rowid = schema.keyKind() == KeyKind.DECLARED ? row.number(keys + columns + 1) : 0;
+    List<SqliteValue> key = row.values(0, keys);
+    return bytes > mostBytes
+        ? new StoredRow(key, List.of(), rowid, bytes)
+        : new StoredRow(key, row.values(keys, columns), rowid, 0);
+  }
+
+  @Override
+  public void close() throws SQLException {
+    find.close();
+    logged.close();
+    range.close();
+  }
+
+  /**
+   * A row as it stands in the table; the rowid only where it is not the key. Immutable.
+   *
+   * @param tooLarge its size in bytes when that is why its values were not read; else 0
+   */
+  public record StoredRow(
+      List<SqliteValue> key, List<SqliteValue> values, long rowid, long tooLarge) {
+    StoredRow(List<SqliteValue> key, List<SqliteValue> values, long rowid) {
+      this(key, values, rowid, 0);
+    }
+
+    /** Whether the values are here. */
+    public boolean whole() {
+      return tooLarge == 0;
+    }
+
+    /** The row as an image; of one that is too large only the key. */
+    public RowImage image(TableShape shape, long keyHash) {
+      TableShape known =
+          whole()
+              ? shape
+              : new TableShape(
+                  shape.table(), shape.rowidKey(), shape.keyColumns(), List.of(), shape.ids());
+      return new RowImage(known, key, values, false, false, keyHash);
+    }
+  }
+}

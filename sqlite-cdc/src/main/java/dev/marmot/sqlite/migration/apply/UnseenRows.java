@@ -1,0 +1,114 @@
+package dev.marmot.sqlite.migration.apply;
+
+import dev.marmot.sqlite.OrderedSchema;
+import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.WriterEntry;
+import dev.marmot.sqlite.file.bookkeeping.Bookkeeping;
+import dev.marmot.sqlite.file.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.file.db.Query;
+import dev.marmot.sqlite.file.ddl.FileSchema;
+import dev.marmot.sqlite.file.ddl.IdentifiedTables;
+import dev.marmot.sqlite.file.ddl.MigratedColumn;
+import dev.marmot.sqlite.file.ddl.MigratedTable;
+import dev.marmot.sqlite.file.table.RowReader;
+import dev.marmot.sqlite.file.table.RowReader.StoredRow;
+import dev.marmot.sqlite.schema.CanonicalKey;
+import dev.marmot.sqlite.schema.DatabaseSchema;
+import dev.marmot.sqlite.schema.Sql;
+import dev.marmot.sqlite.schema.TableSchema;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Rows of others that a schema change takes away, or values of theirs, and that its author had not
+ * seen. Immutable.
+ *
+ * <p>They are known by hashes only, so whole tables are read. That takes no lock: nobody but the
+ * thread that follows schema changes applies rows of others.
+ *
+ * @param keys by the id of the table
+ */
+record UnseenRows(Map<Long, List<List<SqliteValue>>> keys) {
+  UnseenRows {
+    keys = Map.copyOf(keys);
+  }
+
+  /** Of one table. */
+  List<List<SqliteValue>> of(MigratedTable table) {
+    return keys.getOrDefault(table.id(), List.of());
+  }
+
+  /** Columns that a table loses; all when it goes itself. */
+  static List<MigratedColumn> going(MigratedTable before, FileSchema next) {
+    Optional<MigratedTable> after = Optional.ofNullable(next.tables().get(before.id()));
+    return before.columns().stream()
+        .filter(column -> after.isEmpty() || after.get().column(column.id()).isEmpty())
+        .toList();
+  }
+
+  /**
+   * Looks for them.
+   *
+   * @param known the schema that the file has
+   * @param next what it becomes
+   */
+  static UnseenRows find(
+      Connection connection,
+      StoreOptions options,
+      FileSchema known,
+      FileSchema next,
+      OrderedSchema change)
+      throws SQLException {
+    Set<Long> hashes = new HashSet<>();
+    for (WriterEntry writer : Bookkeeping.writers(connection)) {
+      if (writer.position() > change.seen() && writer.origin() != change.origin()) {
+        for (long hash : writer.keyHashes()) {
+          hashes.add(hash);
+        }
+      }
+    }
+    Map<Long, List<List<SqliteValue>>> keys = new HashMap<>();
+    if (!hashes.isEmpty()) {
+      DatabaseSchema schema = IdentifiedTables.of(options.schemaReader().read(connection), known);
+      for (MigratedTable table : known.tables().values()) {
+        if (!going(table, next).isEmpty()) {
+          for (TableSchema present : schema.tables().values()) {
+            if (Sql.fold(present.name()).equals(Sql.fold(table.name()))) {
+              CanonicalKey canonical = new CanonicalKey(present, schema.encoding());
+              keys.put(table.id(), keys(connection, options, present, canonical, hashes));
+            }
+          }
+        }
+      }
+    }
+    return new UnseenRows(keys);
+  }
+
+  private static List<List<SqliteValue>> keys(
+      Connection connection,
+      StoreOptions options,
+      TableSchema table,
+      CanonicalKey canonical,
+      Set<Long> hashes)
+      throws SQLException {
+    List<List<SqliteValue>> found = new ArrayList<>();
+    try (RowReader reader = new RowReader(connection, table, options.maxRowBytes());
+        Query all = new Query(connection, reader.selectAll())) {
+      all.forEach(
+          row -> {
+            StoredRow stored = reader.read(row);
+            if (hashes.contains(canonical.keyHash(canonical.encode(stored.key())))) {
+              found.add(stored.key());
+            }
+          });
+    }
+    return found;
+  }
+}

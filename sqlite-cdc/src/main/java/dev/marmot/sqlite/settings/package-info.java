@@ -1,5 +1,0 @@
-/** The options that must be equal on all nodes, as the order log has them. */
-@NullMarked
-package dev.marmot.sqlite.settings;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Statements from the command line, on machines without the {@code sqlite3} tool. */
-@NullMarked
-package dev.marmot.sqlite.shell;
-
-import org.jspecify.annotations.NullMarked;

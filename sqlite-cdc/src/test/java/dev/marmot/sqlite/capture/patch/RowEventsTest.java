@@ -1,0 +1,43 @@
+package dev.marmot.sqlite.capture.patch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.marmot.sqlite.RowEvent;
+import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.TableShape;
+import dev.marmot.sqlite.file.db.Statements;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.SQLException;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class RowEventsTest {
+  private static final TableShape ITEM = new TableShape("item", false, List.of("k"), List.of());
+
+  @Test
+  void ofKey_decodesOnlyTheEventsAfterThePosition() throws SQLException {
+    try (Connection mirror = DriverManager.getConnection("jdbc:sqlite::memory:")) {
+      RowEvents.create(mirror);
+      RowEvents events = new RowEvents(mirror);
+      events.add(move(1, 7, 8));
+      events.add(move(2, 8, 7));
+      events.add(move(3, 7, 9));
+      events.add(move(4, 5, 6));
+      events.add(move(5, 9, 7));
+      events.add(move(6, 7, 7));
+      Statements.execute(mirror, "UPDATE __marmot__event SET before=x'ff' WHERE position<=2");
+
+      assertThat(events.ofKey(7, 2)).extracting(RowEvent::position).containsExactly(3L, 5L, 6L);
+    }
+  }
+
+  private static RowEvent move(long position, long from, long to) {
+    return new RowEvent(0, position, 1, RowEvent.Kind.CHANGED, row(from), row(to));
+  }
+
+  private static RowImage row(long key) {
+    return new RowImage(ITEM, List.of(new SqliteValue.Int(key)), List.of(), false, false, key);
+  }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.marmot.sqlite.capture.watch;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Tests. */
-@NullMarked
-package dev.marmot.sqlite.codec;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package dev.marmot.sqlite.control.sample;
+
+import org.jspecify.annotations.NullMarked;

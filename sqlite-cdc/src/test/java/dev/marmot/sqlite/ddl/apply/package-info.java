@@ -1,3 +1,0 @@
-/** Tests of {@code dev.marmot.sqlite.conversion}. */
-@org.jspecify.annotations.NullMarked
-package dev.marmot.sqlite.ddl.apply;

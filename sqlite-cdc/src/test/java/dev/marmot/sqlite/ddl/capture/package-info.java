@@ -1,3 +1,0 @@
-/** Tests of how schema changes are noticed, with real files. */
-@org.jspecify.annotations.NullMarked
-package dev.marmot.sqlite.ddl.capture;

@@ -1,3 +1,0 @@
-/** Tests of {@code dev.marmot.sqlite.migration}. */
-@org.jspecify.annotations.NullMarked
-package dev.marmot.sqlite.ddl.model;

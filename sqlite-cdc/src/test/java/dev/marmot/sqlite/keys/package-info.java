@@ -1,3 +1,0 @@
-/** Tests of {@code dev.marmot.sqlite.keys}. */
-@org.jspecify.annotations.NullMarked
-package dev.marmot.sqlite.keys;

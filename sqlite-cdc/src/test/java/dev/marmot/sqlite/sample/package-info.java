@@ -1,4 +1,0 @@
-@NullMarked
-package dev.marmot.sqlite.sample;
-
-import org.jspecify.annotations.NullMarked;

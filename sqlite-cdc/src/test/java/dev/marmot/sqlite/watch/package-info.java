@@ -1,4 +1,0 @@
-@NullMarked
-package dev.marmot.sqlite.watch;
-
-import org.jspecify.annotations.NullMarked;
