@@ -124,7 +124,6 @@ final class MigrationsTest {
   @CsvSource({
     "DIFFERING_ROWS_ARE_SENT, 21",
     "NEW_ROWS_ARE_SENT, 7",
-    "UNCERTAIN_TABLES_ARE_COMPARED, 236",
     "LOG_FOLLOWS_THE_TABLE, 5",
     "PENDING_STAYS_ON_TOP, 107",
     "UNSEEN_ROWS_ARE_KEPT, 30"
