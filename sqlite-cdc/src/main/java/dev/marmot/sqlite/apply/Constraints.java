@@ -2,7 +2,6 @@ package dev.marmot.sqlite.apply;
 
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
-import dev.marmot.sqlite.apply.Constraints.Collision;
 import dev.marmot.sqlite.apply.DeclaredForeignKeys.Declared;
 import dev.marmot.sqlite.file.table.RowReader.StoredRow;
 import java.util.ArrayList;

@@ -15,8 +15,6 @@ import dev.marmot.sqlite.WriterTerm;
 import dev.marmot.sqlite.apply.ApplyTransaction;
 import dev.marmot.sqlite.apply.TableWriter;
 import dev.marmot.sqlite.apply.WriteSide;
-import dev.marmot.sqlite.apply.install.InstallTransaction.PendingKey;
-import dev.marmot.sqlite.apply.install.InstallTransaction.Since;
 import dev.marmot.sqlite.apply.snapshot.CarriedHistory;
 import dev.marmot.sqlite.apply.snapshot.FittingSnapshot;
 import dev.marmot.sqlite.capture.patch.MergePolicy;

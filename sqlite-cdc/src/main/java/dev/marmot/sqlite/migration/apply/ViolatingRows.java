@@ -1,6 +1,5 @@
 package dev.marmot.sqlite.migration.apply;
 
-import dev.marmot.node.cluster.start.Claim;
 import dev.marmot.sqlite.Held;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;

@@ -1,3 +1,3 @@
-/** Tests of {@code dev.marmot.sqlite.conversion}. */
+/** Tests of {@code dev.marmot.sqlite.migration.apply}. */
 @org.jspecify.annotations.NullMarked
 package dev.marmot.sqlite.migration.apply;
