@@ -80,15 +80,7 @@ final class Replication implements AutoCloseable {
     this.parts = parts;
     this.watchers = watchers;
     this.logs = logs;
-    OlderCopyCheck check =
-        new OlderCopyCheck(
-            parts.self(),
-            parts.store().state(),
-            parts.store().newestSeq(),
-            parts.store()::mark,
-            parts.counter().load(),
-            parts.counter()::hasOpened,
-            parts.counter()::isForeign);
+    OlderCopyCheck check = olderCopyCheck(parts);
     this.guard = new OlderCopyGuard(parts.self(), check, watchers.olderCopy());
     this.pace = new Pace(parts.applying().maxRows(), parts.applying().maxHold());
     this.rhythm =
@@ -137,6 +129,17 @@ final class Replication implements AutoCloseable {
                 () -> leadsOrderLog.getAsBoolean() && seesProgress(),
                 ProtocolRules.ALL));
     origin.open();
+  }
+
+  private static OlderCopyCheck olderCopyCheck(ReplicationParts parts) {
+    return new OlderCopyCheck(
+        parts.self(),
+        parts.store().state(),
+        parts.store().newestSeq(),
+        parts.store()::mark,
+        parts.counter().load(),
+        parts.counter()::hasOpened,
+        parts.counter()::isForeign);
   }
 
   private DecidedAhead ahead(OrderedLogs read, BooleanSupplier standsStill) {
