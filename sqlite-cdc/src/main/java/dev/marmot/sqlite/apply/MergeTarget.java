@@ -283,7 +283,7 @@ public final class MergeTarget {
   }
 
   private RowKey key(ReplicaRow row) {
-    return (row).key();
+    return row.key();
   }
 
   private List<RowImage> shadowed(ReplicaRow row) {

@@ -30,9 +30,7 @@ public record RowStates(
     return tx.merging();
   }
 
-  /**
-   * @param sent in the columns of its origin
-   */
+  /** What the writer window says of a row, which is sent in the columns of its origin. */
   public Race race(RowImage sent, ReplicaRow row) {
     if (!sent.over() && !window.hasUnseen(changes())) {
       return Race.NONE;

@@ -6,7 +6,6 @@ import dev.marmot.sqlite.capture.patch.ColumnTies;
 import dev.marmot.sqlite.capture.patch.MergePolicy;
 import dev.marmot.sqlite.capture.patch.MirrorLink;
 import dev.marmot.sqlite.capture.patch.PolicyRule;
-import dev.marmot.sqlite.file.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
@@ -19,10 +18,8 @@ import java.util.Optional;
 /** The merge policy of a store, and its before-images. Thread-safe. */
 public final class PolicyView {
   private final CurrentFile file;
-  private final StoreOptions options;
 
-  PolicyView(CurrentFile file, StoreOptions options) {
-    this.options = options;
+  PolicyView(CurrentFile file) {
     this.file = file;
   }
 

@@ -361,7 +361,7 @@ public final class SqliteReplicaStore implements ReplicaStore {
 
   /** The merge policy, and what merging costs. */
   public PolicyView policy() {
-    return new PolicyView(file, options);
+    return new PolicyView(file);
   }
 
   /** For a node that needs a mirror and has none. */

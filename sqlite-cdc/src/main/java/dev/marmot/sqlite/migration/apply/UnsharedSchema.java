@@ -22,6 +22,8 @@ public final class UnsharedSchema {
   private UnsharedSchema() {}
 
   /**
+   * Refuses a snapshot that lacks a part of the file's schema.
+   *
    * @param donor the ordered schema of the snapshot
    * @throws SqliteReplicationException if the file would lose something, with what to do
    */

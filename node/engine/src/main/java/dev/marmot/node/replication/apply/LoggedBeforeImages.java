@@ -84,13 +84,15 @@ public final class LoggedBeforeImages implements KnownRows {
     return keys.stream().flatMap(key -> Stream.ofNullable(find(key.keyHash()))).toList();
   }
 
+  private Optional<Plan> next(ReplicaState from) {
+    return planner.next(from, MAX_ROWS).filter(LoggedBeforeImages::showsItsRows);
+  }
+
   /** Gives the outbox this file's change sets that are committed and not applied. */
   public synchronized void fillOutbox(MirrorLink link) {
     ReplicaState from = file.get();
     long sent = from.newestOwnSeq();
-    Optional<Plan> plan;
-    while ((plan = planner.next(from, MAX_ROWS).filter(LoggedBeforeImages::showsItsRows))
-        .isPresent()) {
+    for (Optional<Plan> plan = next(from); plan.isPresent(); plan = next(from)) {
       for (ChangeSet changes : plan.get().actions().flatMap(it -> it.written().stream()).toList()) {
         if (changes.file() == from.file() && changes.maxSeq() > sent) {
           link.ordered(sent, changes.maxSeq(), changes.base(), changes.rows());

@@ -25,13 +25,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** A node's mirror, with the thread on which it follows the order log. Thread-safe. */
 public final class NodeMirror implements MirrorUses, AutoCloseable {
 
-  private static final Logger log = LoggerFactory.getLogger(NodeMirror.class);
   private static final long ROUND_MILLIS = 1_000;
 
   /** What comes within this time shares a transaction. */
