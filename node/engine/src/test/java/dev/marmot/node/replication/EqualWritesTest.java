@@ -15,7 +15,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Of whole rows, EQUAL reports each lost increment, but not each update that changes nothing. */
+/**
+ * Under the rule overwrite, EQUAL reports each lost increment, but no update that changes nothing.
+ */
 class EqualWritesTest {
   private final List<Side> sides = new ArrayList<>();
 
@@ -60,14 +62,14 @@ class EqualWritesTest {
   }
 
   @Test
-  void rowRewrittenUnchangedAgainAndAgain_isLoggedOnlyAtFirst() throws SQLException {
+  void rowRewrittenUnchangedAgainAndAgain_isNotLogged() throws SQLException {
     for (int round = 0; round < 10; round++) {
       concurrently(3, "UPDATE t SET v=v");
     }
-    assertEqualEntries(2);
+    assertEqualEntries(0);
 
     concurrently(2, "UPDATE t SET v=v-1");
-    assertEqualEntries(3);
+    assertEqualEntries(1);
   }
 
   @Test

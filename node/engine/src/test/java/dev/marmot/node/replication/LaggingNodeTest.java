@@ -11,11 +11,9 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A node writes while it lags by more than the writer window: only real conflicts are logged. */
@@ -96,8 +94,8 @@ class LaggingNodeTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"merge, 2", "overwrite, 1 2 3"})
-  void historyThatDoesNotReachTheBase_logsEveryWholeRow(String rule, String rows) throws Exception {
+  @ValueSource(strings = {"merge", "overwrite"})
+  void historyThatDoesNotReachTheBase_stillLogsOnlyTheRealConflict(String rule) throws Exception {
     Side one = open(1, WINDOW);
     Side two = open(2, WINDOW);
     assertThat(lag(one, two, rule)).isNotEmpty();
@@ -110,8 +108,7 @@ class LaggingNodeTest {
 
     one.apply(two, two.capture());
 
-    assertThat(lost(one))
-        .isEqualTo(Stream.of(rows.split(" ", -1)).map(id -> id + " OVERWRITTEN 9").toList());
+    assertThat(lost(one)).containsExactly("2 OVERWRITTEN 9");
   }
 
   /** The oracle is a node whose window forgets nothing. */

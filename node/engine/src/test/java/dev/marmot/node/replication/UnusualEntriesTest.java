@@ -150,13 +150,13 @@ final class UnusualEntriesTest {
 
   @Test
   void entryOfANewerFormat_stopsThisNode_evenWhenItDoesNotParse() {
-    ByteString newer = OrderLogEntry.newBuilder().setFormat(7).build().toByteString();
+    ByteString newer = OrderLogEntry.newBuilder().setFormat(8).build().toByteString();
     // Field 2 is a number there.
     ByteString other = newer.concat(ByteString.copyFrom(new byte[] {2 << 3, 1}));
     for (ByteString bytes : List.of(newer, other)) {
       assertThatThrownBy(() -> EntryParser.orderLogEntry(5, bytes))
           .isInstanceOf(ProtocolViolation.class)
-          .hasMessageContaining("it has format 7, this version reads up to 6; upgrade this node");
+          .hasMessageContaining("it has format 8, this version reads up to 7; upgrade this node");
     }
   }
 

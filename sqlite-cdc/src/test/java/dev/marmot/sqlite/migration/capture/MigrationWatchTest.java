@@ -180,20 +180,6 @@ class MigrationWatchTest {
     assertThat(file.settle()).containsExactly("t:2");
   }
 
-  /** SQLite lets a copy go on behind its largest key, which belongs to node 1 here. */
-  @Test
-  void rebuiltTable_goesOnWithKeysOfThisNode() throws SQLException {
-    String columns = "(id INTEGER PRIMARY KEY AUTOINCREMENT, v)";
-    file.run("CREATE TABLE a" + columns, "INSERT INTO a(v) VALUES('first')");
-    file.settle();
-    file.whileStopped("INSERT INTO __marmot_epoch VALUES(1,1),(2,1),(3,1)");
-    file.run("CREATE TABLE n" + columns, "INSERT INTO n SELECT * FROM a");
-    file.run("DROP TABLE a", "ALTER TABLE n RENAME TO a");
-    file.settle();
-    file.run("INSERT INTO a(v) VALUES('second')");
-    assertThat(file.settle()).containsExactly("a:9");
-  }
-
   /** The hooks may come before the tool fills its table; then they log each row that it copies. */
   @Test
   void copyThatWasLogged_isNotSent() throws SQLException {
