@@ -109,7 +109,7 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
       ReplicaRow found = tx.row(image);
       RowState.Race race = states.race(image, found);
       ReplicaRow row = resends.override(found, race, applying);
-      window.repeated().ordered(row.image());
+
       if (race.replacer() == null) {
         states.logReplaced(row, race);
         if (isDue(row, applying)) {

@@ -79,11 +79,9 @@ public record RowStates(
 
   /** Logs the ordered row that a whole one replaces, if its origin had not seen it. */
   public void logReplaced(ReplicaRow row, Race race) {
-    RowImage sent = row.image();
-    for (Conflict entry : race.overwrites() ? replaced(row, race.writer()) : List.<Conflict>of()) {
-      if (entry.reason() != Conflict.Reason.EQUAL
-          || !window.repeated().repeats(changes(), sent, applying.position())) {
-        tx.conflict(entry.onlyIfWrittenIn(window.forgotten(changes(), sent)));
+    if (race.overwrites()) {
+      for (Conflict entry : replaced(row, race.writer())) {
+        tx.conflict(entry.onlyIfWrittenIn(window.forgotten(changes(), row.image())));
       }
     }
   }

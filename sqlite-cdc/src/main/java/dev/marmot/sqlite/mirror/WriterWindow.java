@@ -50,8 +50,6 @@ public final class WriterWindow {
   /** The newest of the entries, whose keys are not in the map yet. */
   private final Deque<WriterEntry> unsorted = new ArrayDeque<>();
 
-  private final RepeatedWrites repeated = new RepeatedWrites();
-
   private long start;
   private int keys;
 
@@ -60,8 +58,6 @@ public final class WriterWindow {
 
   /** What undoes the steps since {@link #mark}, newest first; null if they cannot be undone. */
   private @Nullable Deque<Runnable> undo;
-
-  private long markedRepeats;
 
   public WriterWindow(int capacity, List<WriterEntry> stored, long start) {
 
@@ -198,11 +194,6 @@ public final class WriterWindow {
         : Optional.of(new ForgottenRange(changes.base(), start, changes.origin(), changes.file()));
   }
 
-  /** Lives as long as the window: both are discarded when a transaction fails. */
-  public RepeatedWrites repeated() {
-    return repeated;
-  }
-
   /**
    * Whether anybody else may have written any row that the origin had not applied when it captured.
    */
@@ -336,7 +327,7 @@ public final class WriterWindow {
     long markedStart = start;
     int markedKeys = keys;
     long markedWriter = beforeLastWriter;
-    markedRepeats = repeated.noted();
+
     undo = new ArrayDeque<>();
     onRollBack(
         () -> {
@@ -358,7 +349,7 @@ public final class WriterWindow {
   public boolean rollBack() {
     Deque<Runnable> steps = undo;
     undo = null;
-    if (steps == null || repeated.noted() != markedRepeats) {
+    if (steps == null) {
       return false;
     }
     steps.forEach(Runnable::run);

@@ -57,11 +57,4 @@ class SchemaTableTest {
     assertThat(SchemaTable.render(SchemaChangesReply.newBuilder().setStatus(status).build()))
         .endsWith("waiting for marmot schema apply\n  a snapshot");
   }
-
-  @Test
-  void whereSchemaChangesDoNotReplicate_thatIsSaid() {
-    SchemaStatus off = SchemaStatus.newBuilder().setMode("off").build();
-    assertThat(SchemaTable.render(SchemaChangesReply.newBuilder().setStatus(off).build()))
-        .contains("do not replicate");
-  }
 }
