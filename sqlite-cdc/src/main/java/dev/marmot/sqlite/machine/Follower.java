@@ -220,12 +220,17 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
    * yet.
    */
   private RowImage withReplacement(RowImage row, Edit edit) {
+    Optional<RowImage> untaken = tx.row(row).hidden().filter(it -> it.edit().replaces());
     if (edit.replaces()) {
-      return row.edited(edit, false);
+      // The local row is still the one that has got the earlier new key.
+      return row.edited(
+          untaken
+              .filter(it -> !it.edit().newKey().isEmpty())
+              .map(it -> new Edit(edit.kind(), edit.former(), it.edit().newKey()))
+              .orElse(edit),
+          false);
     }
-    return tx.row(row)
-        .hidden()
-        .filter(it -> it.edit().replaces())
+    return untaken
         .map(
             it ->
                 row.edited(
