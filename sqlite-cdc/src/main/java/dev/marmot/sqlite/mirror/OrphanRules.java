@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.mirror;
 
+import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
 import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.RowEvent;
@@ -197,6 +198,7 @@ final class OrphanRules {
       draft.entries(change).remove(Reason.DELETED); // an update keeps no row whose parent goes
       return;
     }
+    keepEntryOfGroup(change, child);
     OnDelete action = child.reference().onDelete();
     boolean isNew =
         change.isNew()
@@ -238,6 +240,21 @@ final class OrphanRules {
     }
     if (!isNew) {
       draft.warn(change, Reason.ORPHANED);
+    }
+  }
+
+  /**
+   * An undone move takes the other columns of its group along. Their entry must outlast the next
+   * remedy, which logs the row as it is now.
+   */
+  private void keepEntryOfGroup(Change change, Child child) {
+    Conflict move = draft.entries(change).get(Reason.ORPHANED);
+    if (move != null
+        && !change.isDerived()
+        && move.lostColumns().size() > child.reference().places().size()) {
+      draft
+          .entries(change)
+          .merge(Reason.UNDONE, move.with(move.losing(), Reason.UNDONE), Draft::united);
     }
   }
 
