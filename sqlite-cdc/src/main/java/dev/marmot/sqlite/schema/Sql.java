@@ -13,10 +13,13 @@ public final class Sql {
   /** First characters of the names of everything that Marmot creates in a file. */
   public static final String OWN_PREFIX = "__marmot_";
 
-  /** With the indexes on them, the table of a backup, and the triggers that refuse writes. */
+  /**
+   * With the indexes on them, the table of a backup, the triggers that refuse writes, and the empty
+   * table of key runs that an upgraded file still has.
+   */
   private static final Set<String> OWN_TABLES =
       Stream.concat(
-              Stream.of("backup", "conflict_place", "moved_place", "standby", "merge")
+              Stream.of("backup", "conflict_place", "moved_place", "standby", "merge", "sequence")
                   .map(OWN_PREFIX::concat),
               Stream.of(OwnTable.values()).map(OwnTable::sqlName))
           .collect(Collectors.toUnmodifiableSet());

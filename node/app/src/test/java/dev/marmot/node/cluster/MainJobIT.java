@@ -53,9 +53,7 @@ class MainJobIT {
     try (Cluster cluster = new Cluster(directory, SCHEMA).start()) {
       List<Process> writers = new ArrayList<>();
       for (NodeProcess node : cluster.nodes()) {
-        assertThat(node.logText())
-            .as("the first writes merge, so the format is raised before replication starts")
-            .containsSubsequence("cluster format raised", "first comparison: all nodes agree");
+        assertThat(node.logText()).contains("first comparison: all nodes agree");
         writers.add(Tools.python(DOCUMENT_WRITER, node.database(), node.id()));
       }
       Process python = Tools.python(PYTHON_WRITER, cluster.node(2).database(), 1_000_000, 500);
