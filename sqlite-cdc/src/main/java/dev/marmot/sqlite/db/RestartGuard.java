@@ -181,6 +181,9 @@ public final class RestartGuard implements AutoCloseable {
     /** While yielding: whether the log had frames, so that a writer may have restarted it. */
     private boolean restartable;
 
+    /** While yielding: a process that has held the checkpoint lock since the log cannot restart. */
+    private int checkpointer;
+
     Locks(ShmFile index, TruncationMark truncation) {
       this.index = index;
       this.truncation = truncation;
@@ -231,6 +234,7 @@ public final class RestartGuard implements AutoCloseable {
           truncation.set();
         }
       }
+      checkpointer = 0;
       index.release(LAST_READ_LOCK);
     }
 
@@ -251,10 +255,14 @@ public final class RestartGuard implements AutoCloseable {
 
     /**
      * Whether no checkpoint can have read its header before a restart. The log restarts at most
-     * once while nothing is copied, and only a checkpoint truncates it, with the checkpoint lock.
+     * once while nothing is copied, and only a checkpoint truncates it, with the checkpoint lock. A
+     * checkpoint that has taken that lock over from another process has begun after the restart.
      */
     private boolean isEveryHeaderCurrent(ShmFile.Log now) throws IOException {
+      int earlier = checkpointer;
+      checkpointer = index.holder(CHECKPOINT_LOCK);
       return !restartable
+          || (earlier > 0 && checkpointer > 0 && checkpointer != earlier)
           || now.copied() > 0
           || !index.isLocked(CHECKPOINT_LOCK)
           || (now.frames() > 0 && truncation.isGone());

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -111,18 +112,23 @@ final class ShmFile {
 
   /** Whether another process holds one of these locks. Those taken through this object count. */
   boolean isLockedElsewhere(int first, int last) throws IOException {
-    return ask(F_GETLK, first, last);
+    return ask(F_GETLK, first, last).isPresent();
   }
 
   /** Whether a connection of any process holds this lock. */
   boolean isLocked(int lock) throws IOException {
-    return ask(F_OFD_GETLK, lock, lock);
+    return ask(F_OFD_GETLK, lock, lock).isPresent();
   }
 
-  private boolean ask(int command, int first, int last) throws IOException {
+  /** The id of a process that holds this lock; not positive if there is none, or none in sight. */
+  int holder(int lock) throws IOException {
+    return ask(F_OFD_GETLK, lock, lock).orElse(0);
+  }
+
+  private OptionalInt ask(int command, int first, int last) throws IOException {
     long[] lock = {F_WRLCK, first, last - first + 1L, 0};
     check(Libc.fcntl(descriptor, command, lock) == 0, "test a lock on");
-    return (short) lock[0] != F_UNLCK;
+    return (short) lock[0] == F_UNLCK ? OptionalInt.empty() : OptionalInt.of((int) lock[3]);
   }
 
   /** Takes a shared lock; false while a connection holds it exclusively. */
