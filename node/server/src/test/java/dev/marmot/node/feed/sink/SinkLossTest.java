@@ -63,7 +63,8 @@ final class SinkLossTest {
   @Test
   void webhookId_recursOnlyWithTheSameContent() throws Exception {
     List<String> ids = new CopyOnWriteArrayList<>();
-    HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    HttpServer server =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.createContext(
         "/",
         request -> {
