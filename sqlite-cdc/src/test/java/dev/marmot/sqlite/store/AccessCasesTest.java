@@ -73,7 +73,8 @@ final class AccessCasesTest {
   @Test
   void everyKindOfCheckpoint_betweenTransactions() throws SQLException {
     try (Pair pair = new Pair(directory, "CREATE TABLE t(id INTEGER PRIMARY KEY, v)")) {
-      for (String kind : new String[] {"PASSIVE", "FULL", "RESTART", "TRUNCATE"}) {
+      // RESTART comes last: the next waiting checkpoint must not follow it at once.
+      for (String kind : new String[] {"PASSIVE", "FULL", "TRUNCATE", "RESTART"}) {
         pair.write("INSERT INTO t(v) VALUES('" + kind + "')");
         assertThat(pair.a.query("PRAGMA wal_checkpoint(" + kind + ")")).startsWith("0|");
         assertThat(pair.b.query("PRAGMA wal_checkpoint(" + kind + ")")).startsWith("0|");
