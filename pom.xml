@@ -25,58 +25,55 @@
 
   <properties>
     <axe.version>4.6.3</axe.version>
-    <archunit.version>1.5.0</archunit.version>
-    <asm.version>9.9.1</asm.version>
+    <archunit.version>1.5.1</archunit.version>
+    <asm.version>9.11.1</asm.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.3.0</awaitility.version>
+    <awaitility.version>4.4.1</awaitility.version>
     <bcrypt.version>0.10.2</bcrypt.version>
-    <jboss-logging.version>3.6.1.Final</jboss-logging.version>
+    <jboss-logging.version>3.6.3.Final</jboss-logging.version>
     <elytron.version>2.9.4.Final</elytron.version>
-    <checkstyle.version>12.3.1</checkstyle.version>
-    <errorprone.version>2.42.0</errorprone.version>
-    <errorprone.annotations.version>2.52.0</errorprone.annotations.version>
-    <grpc.version>1.85.1</grpc.version>
-    <guava.version>33.6.0-jre</guava.version>
-    <hash4j.version>0.26.0</hash4j.version>
-    <jackson.version>2.21.9</jackson.version>
+    <checkstyle.version>14.6.0</checkstyle.version>
+    <errorprone.version>2.54.0</errorprone.version>
+    <grpc.version>1.86.0</grpc.version>
+    <guava.version>33.8.0-jre</guava.version>
+    <hash4j.version>0.32.0</hash4j.version>
+    <jackson.version>2.23.1</jackson.version>
     <jagged.version>1.0.0</jagged.version>
     <japicmp.version>0.27.0</japicmp.version>
     <jmh.version>1.37</jmh.version>
-    <jna.version>5.19.1</jna.version>
     <jnats.version>2.26.4</jnats.version>
     <jspecify.version>1.0.1</jspecify.version>
-    <junit.version>5.14.4</junit.version>
-    <micrometer.version>1.18.0</micrometer.version>
-    <!-- Newer ones need a newer Maven. -->
-    <license-plugin.version>2.7.1</license-plugin.version>
-    <logback.version>1.6.8</logback.version>
-    <maven.compiler.release>17</maven.compiler.release>
+    <junit.version>6.1.3</junit.version>
+    <micrometer.version>1.18.1</micrometer.version>
+    <license-plugin.version>2.10.0</license-plugin.version>
+    <logback.version>1.6.10</logback.version>
+    <maven.compiler.release>25</maven.compiler.release>
     <netty.version>4.2.22.Final</netty.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <picocli.version>4.7.7</picocli.version>
     <!-- 10.26.5 to 10.28.1 have CVE-2026-22028. Take 10.28.2 or later once its WebJar is available. -->
     <preact.version>10.26.4</preact.version>
     <project.build.outputTimestamp>2026-11-22T00:00:00Z</project.build.outputTimestamp>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <protobuf.version>4.36.2</protobuf.version>
-    <ratis.version>3.3.0</ratis.version>
+    <protobuf.version>4.37.1</protobuf.version>
+    <ratis.version>3.3.1</ratis.version>
     <!-- Failsafe looks at this one only. -->
     <skipITs>${skipTests}</skipITs>
     <skipTests>false</skipTests>
     <selenium.version>4.55.0</selenium.version>
     <snakeyaml.version>3.2</snakeyaml.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <sqlite.version>3.54.1.0</sqlite.version>
+    <sqlite.version>3.55.0.0</sqlite.version>
     <!-- Most tests are over before the second compiler has paid off. -->
     <test.jvm>-XX:+UseSerialGC -XX:TieredStopAtLevel=1</test.jvm>
     <test.quiet>true</test.quiet>
     <!-- A JUnit tag expression; see the profiles "ci", "slow" and "named-tests". -->
     <test.tags>!ci &amp; !slow</test.tags>
     <uplot.version>1.6.30</uplot.version>
-    <vertx.version>5.2.3</vertx.version>
+    <vertx.version>5.2.5</vertx.version>
     <!-- The gRPC, schema and annotation modules, which the tests run on the newer core. -->
     <vertx-modules.version>5.0.7</vertx-modules.version>
-    <zstd.version>1.6.0-1</zstd.version>
+    <zstd.version>1.6.0-3</zstd.version>
   </properties>
 
   <dependencyManagement>
@@ -146,11 +143,6 @@
         <version>${logback.version}</version>
       </dependency>
       <dependency>
-        <groupId>net.java.dev.jna</groupId>
-        <artifactId>jna</artifactId>
-        <version>${jna.version}</version>
-      </dependency>
-      <dependency>
         <groupId>com.dynatrace.hash4j</groupId>
         <artifactId>hash4j</artifactId>
         <version>${hash4j.version}</version>
@@ -196,7 +188,7 @@
       <dependency>
         <groupId>com.google.errorprone</groupId>
         <artifactId>error_prone_annotations</artifactId>
-        <version>${errorprone.annotations.version}</version>
+        <version>${errorprone.version}</version>
       </dependency>
       <dependency>
         <groupId>com.google.guava</groupId>
@@ -329,7 +321,7 @@
         <plugin>
           <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
-          <version>3.10.2</version>
+          <version>5.1.12</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -352,10 +344,9 @@
           <version>3.2.0</version>
         </plugin>
         <plugin>
-          <!-- Older ones cannot show the tree of modules that are not built yet. -->
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-dependency-plugin</artifactId>
-          <version>3.8.1</version>
+          <version>3.11.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -387,7 +378,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-site-plugin</artifactId>
-          <version>3.21.0</version>
+          <version>3.22.0</version>
         </plugin>
         <plugin>
           <groupId>org.cyclonedx</groupId>
@@ -407,7 +398,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <argLine>${test.jvm}</argLine>
             <environmentVariables>
@@ -426,7 +417,7 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-failsafe-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <argLine>${test.jvm}</argLine>
             <groups>${test.tags}</groups>
@@ -456,7 +447,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.7.0</version>
+        <version>3.8.0</version>
         <dependencies>
           <dependency>
             <groupId>org.codehaus.mojo</groupId>
@@ -473,11 +464,11 @@
             <configuration>
               <rules>
                 <requireJavaVersion>
-                  <version>[17,)</version>
-                  <message>Marmot builds with JDK 17 or newer.</message>
+                  <version>[25,)</version>
+                  <message>Marmot builds with JDK 25 or newer.</message>
                 </requireJavaVersion>
                 <requireMavenVersion>
-                  <version>[3.8.7,)</version>
+                  <version>[3.10,)</version>
                 </requireMavenVersion>
                 <requirePluginVersions/>
                 <dependencyConvergence/>
@@ -507,7 +498,7 @@
                   </includes>
                 </bannedDependencies>
                 <enforceBytecodeVersion>
-                  <maxJdkVersion>17</maxJdkVersion>
+                  <maxJdkVersion>25</maxJdkVersion>
                   <ignoredScopes>
                     <ignoredScope>test</ignoredScope>
                   </ignoredScopes>
@@ -530,7 +521,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-source-plugin</artifactId>
-        <version>3.4.0</version>
+        <version>3.5.0</version>
         <executions>
           <execution>
             <goals>
@@ -543,11 +534,12 @@
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
-        <version>3.11.0</version>
+        <version>3.12.0</version>
         <configuration>
           <java>
             <googleJavaFormat>
-              <version>1.28.0</version>
+              <!-- Spotless cannot run 1.37, and version 2 has another style that would rewrite most files. -->
+              <version>1.36.1</version>
             </googleJavaFormat>
             <removeUnusedImports/>
           </java>

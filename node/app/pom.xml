@@ -372,16 +372,12 @@
                       <arg value="--output"/>
                       <arg value="${dist}/runtime"/>
                       <arg value="--add-modules"/>
-                      <arg value="java.desktop,java.instrument,java.management,java.naming,java.net.http,java.sql,jdk.crypto.ec,jdk.management,jdk.naming.dns,jdk.net,jdk.unsupported"/>
+                      <arg value="java.instrument,java.management,java.naming,java.net.http,java.sql,jdk.management,jdk.naming.dns,jdk.net,jdk.unsupported"/>
                       <arg value="--strip-debug"/>
                       <arg value="--no-header-files"/>
                       <arg value="--no-man-pages"/>
-                      <arg value="--compress=2"/>
+                      <arg value="--compress=zip-6"/>
                     </exec>
-                    <!-- JNA needs the module java.desktop, but not these, which need X11, fonts and sound. -->
-                    <delete>
-                      <fileset dir="${dist}/runtime/lib" includes="libawt_xawt.so,libjawt.so,libsplashscreen.so,libfontmanager.so,libfreetype.so,libjavajpeg.so,liblcms.so,libjsound.so"/>
-                    </delete>
                     <!-- The launcher's archive for faster starts builds on this one, which jlink leaves out. -->
                     <exec executable="${dist}/runtime/bin/java" failonerror="true">
                       <arg value="-Xshare:dump"/>

@@ -21,16 +21,16 @@
       <artifactId>marmot-raft-core</artifactId>
     </dependency>
     <dependency>
+      <groupId>dev.marmot</groupId>
+      <artifactId>marmot-sqlite-cdc</artifactId>
+    </dependency>
+    <dependency>
       <groupId>com.dynatrace.hash4j</groupId>
       <artifactId>hash4j</artifactId>
     </dependency>
     <dependency>
       <groupId>com.github.luben</groupId>
       <artifactId>zstd-jni</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>net.java.dev.jna</groupId>
-      <artifactId>jna</artifactId>
     </dependency>
     <dependency>
       <groupId>org.xerial</groupId>

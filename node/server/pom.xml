@@ -268,8 +268,8 @@
           </execution>
           <execution>
             <!--
-              Javadoc of the supported types only. The Javadoc plugin would read the internal ones from their sources,
-              on which the tool of JDK 17 crashes; here they come from the class path.
+              Javadoc of the supported types only. The Javadoc plugin would read the internal ones from their sources;
+              here they come from the class path.
             -->
             <id>javadoc</id>
             <goals>

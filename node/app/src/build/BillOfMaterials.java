@@ -13,7 +13,6 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Properties;
 import java.util.regex.Pattern;
 import java.util.zip.ZipEntry;
@@ -27,9 +26,6 @@ import java.util.zip.ZipFile;
 final class BillOfMaterials {
   private static final Pattern FOREIGN =
       Pattern.compile("\\.(so|dll|dylib|jnilib|a)$|^(?!dev/marmot/).*/shaded/.*\\.class$");
-
-  /** By the version of JNA. Its binaries do not say; see native/libffi/configure.ac there. */
-  private static final Map<String, String> LIBFFI = Map.of("5.19.1", "3.4.4");
 
   private final JsonObject bom;
 
@@ -83,12 +79,6 @@ final class BillOfMaterials {
     // The version of zstd-jni is that of Zstandard, a dash and a number.
     String zstd = text(library("zstd-jni"), "version").replaceFirst("-.*", "");
     addCpe(embed("zstd-jni", "libzstd-jni-", "generic/zstd", zstd), "facebook:zstandard", zstd);
-    String libffi = LIBFFI.get(text(library("jna"), "version"));
-    if (libffi == null) {
-      throw new IllegalStateException(
-          "the version of libffi in this JNA is unknown; add it to BillOfMaterials.java");
-    }
-    addCpe(embed("jna", "jnidispatch.", "generic/libffi", libffi), "libffi_project:libffi", libffi);
   }
 
   private void addRelocated(ZipFile jar, ZipFile netty) throws IOException {

@@ -10,6 +10,8 @@ import java.util.stream.Stream;
  * top. A class may refer to its own room and to those before it.
  */
 enum Room {
+  /** No room: the functions of the C library. */
+  LIBC("libc"),
   RAFT("raft.."),
   /** No room: the interfaces and values that the protocol and the SQLite module share. */
   VALUES("sqlite"),

@@ -1,5 +1,6 @@
 package dev.marmot.directory;
 
+import dev.marmot.libc.CFunction;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -30,22 +31,21 @@ final class Acls {
   /** Empty if there is none. */
   private static byte[] read(Path path, String name) throws IOException {
     byte[] acl = new byte[MOST_BYTES];
-    int length = (int) Libc.lgetxattr(Libc.name(path), name, acl, acl.length);
+    int length = CFunction.LGETXATTR.call(path, name, acl, acl.length);
     return Arrays.copyOf(acl, isAbsent(length) ? 0 : Libc.check(length, path));
   }
 
   private static void write(Path file, byte[] acl) throws IOException {
-    byte[] name = Libc.name(file);
     int result =
         acl.length == 0
-            ? Libc.lremovexattr(name, ACCESS)
-            : Libc.lsetxattr(name, ACCESS, acl, acl.length, 0);
+            ? CFunction.LREMOVEXATTR.call(file, ACCESS)
+            : CFunction.LSETXATTR.call(file, ACCESS, acl, acl.length, 0);
     if (acl.length > 0 || !isAbsent(result)) {
       Libc.check(result, file);
     }
   }
 
   private static boolean isAbsent(int result) {
-    return Libc.failedWith(result, ENODATA) || Libc.failedWith(result, ENOTSUP);
+    return result == -ENODATA || result == -ENOTSUP;
   }
 }

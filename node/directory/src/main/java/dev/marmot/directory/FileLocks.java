@@ -1,5 +1,6 @@
 package dev.marmot.directory;
 
+import dev.marmot.libc.CFunction;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -68,7 +69,7 @@ final class FileLocks implements Closeable {
 
   private int heldByOthers(Range range) throws IOException {
     long[] lock = range.lock(WRITE);
-    Libc.check(Libc.fcntl(descriptor, GET, lock), path);
+    Libc.check(CFunction.FCNTL.call(descriptor, GET, lock), path);
     return (short) lock[0];
   }
 
@@ -81,8 +82,8 @@ final class FileLocks implements Closeable {
   }
 
   private boolean set(Range range, int type) throws IOException {
-    int result = Libc.fcntl(descriptor, SET, range.lock(type));
-    return !Libc.failedWith(result, Libc.EAGAIN) && Libc.check(result, path) == 0;
+    int result = CFunction.FCNTL.call(descriptor, SET, range.lock(type));
+    return result != -Libc.EAGAIN && Libc.check(result, path) == 0;
   }
 
   /**
@@ -93,11 +94,11 @@ final class FileLocks implements Closeable {
     if (!Files.getAttribute(Libc.pathOf(descriptor), "unix:nlink").equals(0)) {
       return heldByOthers(Range.SHARED) != NONE;
     }
-    int lease = Libc.fcntl(descriptor, SET_LEASE, WRITE);
+    int lease = CFunction.FCNTL.call(descriptor, SET_LEASE, WRITE);
     if (lease == 0) {
-      Libc.fcntl(descriptor, SET_LEASE, NONE);
+      CFunction.FCNTL.call(descriptor, SET_LEASE, NONE);
     }
-    return Libc.failedWith(lease, Libc.EAGAIN) || heldByOthers(Range.SHARED) != NONE;
+    return lease == -Libc.EAGAIN || heldByOthers(Range.SHARED) != NONE;
   }
 
   @Override

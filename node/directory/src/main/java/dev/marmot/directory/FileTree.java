@@ -1,5 +1,6 @@
 package dev.marmot.directory;
 
+import dev.marmot.libc.CFunction;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
@@ -278,7 +279,7 @@ final class FileTree {
     }
     copied(path); // only a listing tells whether it is still there, and with which bytes
     return children(parent).contains(path)
-        || (!isUncopied(path) && Libc.encoding().newEncoder().canEncode(name));
+        || (!isUncopied(path) && CFunction.ENCODING.newEncoder().canEncode(name));
   }
 
   private static boolean isText(Path name) {

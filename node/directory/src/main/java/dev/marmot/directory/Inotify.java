@@ -1,8 +1,10 @@
 package dev.marmot.directory;
 
+import dev.marmot.libc.CFunction;
 import dev.marmot.raft.JobThread;
 import java.io.Closeable;
 import java.io.IOException;
+import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Path;
@@ -86,7 +88,7 @@ final class Inotify implements Closeable {
   record Name(int watch, String name) {}
 
   Inotify() throws IOException {
-    descriptor = Libc.inotify_init1(Libc.NON_BLOCKING);
+    descriptor = CFunction.INOTIFY_INIT1.call(Libc.NON_BLOCKING);
     if (descriptor < 0) {
       throw new IOException(
           "cannot watch for changes: Linux refuses; raise fs.inotify.max_user_instances");
@@ -97,9 +99,9 @@ final class Inotify implements Closeable {
   /** Returns the number of the watch, which is the same for each path of one directory. */
   int watch(Path directory) throws IOException {
     int watch =
-        Libc.inotify_add_watch(
-            descriptor, Libc.name(directory), MODIFIED | ATTRIBUTES | CLOSED | NAMED | OPTIONS);
-    if (Libc.failedWith(watch, Libc.ENOSPC)) {
+        CFunction.INOTIFY_ADD_WATCH.call(
+            descriptor, directory, MODIFIED | ATTRIBUTES | CLOSED | NAMED | OPTIONS);
+    if (watch == -Libc.ENOSPC) {
       throw new IOException(
           "cannot watch %s: the limit is reached; raise fs.inotify.max_user_watches, or use --exclude"
               .formatted(directory));
@@ -108,7 +110,8 @@ final class Inotify implements Closeable {
   }
 
   void unwatch(int watch) {
-    Libc.inotify_rm_watch(descriptor, watch); // fails only if its directory is gone already
+    // It fails only if the directory is gone already.
+    CFunction.INOTIFY_RM_WATCH.call(descriptor, watch);
   }
 
   /** The kinds of events since the last call, for each name. */
@@ -155,7 +158,7 @@ final class Inotify implements Closeable {
     while (read()) {
       // So that a busy writer does not wake it for each event.
       LockSupport.parkNanos(urgent.isEmpty() ? GATHER_NANOS : URGENT_GATHER_NANOS);
-      Libc.poll(new int[] {descriptor, POLLIN}, 1, POLL_MILLIS);
+      CFunction.POLL.call(new int[] {descriptor, POLLIN}, 1, POLL_MILLIS);
     }
   }
 
@@ -171,8 +174,10 @@ final class Inotify implements Closeable {
   private void readBatch() {
     long count = buffer.capacity();
     while (!closed && count > buffer.capacity() / 2) {
-      count = Libc.read(descriptor, buffer.clear(), buffer.capacity());
-      if ((count < 0 && !Libc.failedWith(count, Libc.EAGAIN)) || events.size() > MAX_NAMES) {
+      count =
+          CFunction.READ.callLong(
+              descriptor, MemorySegment.ofBuffer(buffer.clear()), buffer.capacity());
+      if ((count < 0 && count != -Libc.EAGAIN) || events.size() > MAX_NAMES) {
         log.atInfo().log("file events were lost, so all paths are compared");
         events = new HashMap<>(Map.of(new Name(-1, ""), OVERFLOW));
       }
@@ -188,7 +193,7 @@ final class Inotify implements Closeable {
     var unusedCookie = buffer.getInt();
     byte[] padded = new byte[buffer.getInt()];
     buffer.get(padded);
-    String name = new String(padded, Libc.encoding()).replace("\0", "");
+    String name = new String(padded, CFunction.ENCODING).replace("\0", "");
     Name key = new Name(watch, name);
     events.merge(key, kinds, (earlier, later) -> earlier | later);
     Subscription wanted = subscriptions.get(key);

@@ -1,6 +1,5 @@
 package dev.marmot.directory;
 
-import com.sun.jna.Platform;
 import dev.marmot.proto.v1.FileEntry;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -29,7 +28,7 @@ final class Metadata {
           entry.getSpecialMode() & FileStat.SPECIAL);
     } else if (FileBlocks.hasContent(entry)) {
       Instant time = Instant.ofEpochSecond(0, entry.getModifiedNanos());
-      if (time.isBefore(Instant.EPOCH) && Platform.isLinux()) {
+      if (time.isBefore(Instant.EPOCH) && System.getProperty("os.name").equals("Linux")) {
         Libc.setModified(place, time); // Java would set 1970
       } else {
         Files.getFileAttributeView(place, BasicFileAttributeView.class, LinkOption.NOFOLLOW_LINKS)

@@ -1,5 +1,6 @@
 package dev.marmot.directory;
 
+import dev.marmot.libc.CFunction;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Iterator;
@@ -25,7 +26,7 @@ final class OpenFolders {
     open.put(folder, kept);
     if (kept != opened) {
       try {
-        Libc.check(Libc.dup2(opened, kept), folder);
+        Libc.check(CFunction.DUP2.call(opened, kept), folder);
       } finally {
         Libc.close(opened);
       }

@@ -1,5 +1,6 @@
 package dev.marmot.directory;
 
+import dev.marmot.libc.CFunction;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -20,8 +21,8 @@ final class SparseFiles {
   static long endOfHole(Path path, long offset) throws IOException {
     int descriptor = Libc.open(path, Libc.READ_ONLY | Libc.NO_FOLLOW | Libc.NON_BLOCKING);
     try {
-      long data = Libc.lseek(descriptor, offset, SEEK_DATA);
-      return Libc.failedWith(data, Libc.ENXIO) ? Long.MAX_VALUE : Math.max(offset, data);
+      long data = CFunction.LSEEK.callLong(descriptor, offset, SEEK_DATA);
+      return data == -Libc.ENXIO ? Long.MAX_VALUE : Math.max(offset, data);
     } finally {
       Libc.close(descriptor);
     }
@@ -52,7 +53,7 @@ final class SparseFiles {
   private static boolean punch(Path path, long offset, long length) throws IOException {
     int descriptor = Libc.open(path, Libc.READ_WRITE | Libc.NO_FOLLOW);
     try {
-      return Libc.fallocate(descriptor, PUNCH_HOLE, offset, length) == 0;
+      return CFunction.FALLOCATE.call(descriptor, PUNCH_HOLE, offset, length) == 0;
     } finally {
       Libc.close(descriptor);
     }

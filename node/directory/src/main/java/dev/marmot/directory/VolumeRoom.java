@@ -1,5 +1,6 @@
 package dev.marmot.directory;
 
+import dev.marmot.libc.CFunction;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -30,7 +31,7 @@ final class VolumeRoom {
   record Space(long bytes, long freeBytes, long inodes, long freeInodes, boolean readOnly) {
     static Space of(Path directory) throws IOException {
       long[] fields = new long[16];
-      Libc.check(Libc.statvfs(Libc.name(directory), fields), directory);
+      Libc.check(CFunction.STATVFS.call(directory, fields), directory);
       return new Space(
           fields[1] * fields[2], fields[1] * fields[4], fields[5], fields[7], (fields[9] & 1) != 0);
     }

@@ -2,6 +2,7 @@ package dev.marmot.directory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.marmot.libc.CFunction;
 import dev.marmot.raft.LogId;
 import java.io.IOException;
 import java.net.URI;
@@ -112,8 +113,7 @@ final class BusyApplication implements AutoCloseable {
 
   private void signal(int number) {
     if (writer != null) {
-      com.sun.jna.Function.getFunction("c", "kill")
-          .invokeInt(new Object[] {(int) -writer.pid(), number});
+      CFunction.KILL.call(-writer.pid(), number);
     }
   }
 

@@ -16,15 +16,15 @@ class ClassArchiveTest {
       cd "$2" && mkdir -p bin lib runtime/bin && cp "$1" bin && : >lib/marmot.jar
       unset MARMOT_CLASS_ARCHIVE
       exec 2>errors
-      echo 'JAVA_VERSION="17"' >runtime/release
+      echo 'JAVA_VERSION="25"' >runtime/release
       cat >runtime/bin/java <<'END'
       #!/bin/sh
       case $* in
+        *AOTMode=create*) for word; do case $word in *AOTCache=*) echo classes >"${word#*=}" ;; esac; done ;;
         *warm-up) echo warm-up >>events; eval "$MEANWHILE" ;;
-        *SharedArchiveFile*) echo fast >>events ;;
+        *AOTCache*) echo fast >>events ;;
         *) echo slow >>events ;;
       esac
-      for word; do case $word in *AtExit=*) echo classes >"${word#*=}" ;; esac; done
       END
       chmod +x runtime/bin/java
       """;
@@ -71,7 +71,7 @@ class ClassArchiveTest {
         echo 'until [ -s events ]; do :; done' >bin/sleep && chmod +x bin/sleep
         PATH=$PWD/bin:$PATH MEANWHILE='kill -STOP $$' bin/marmot
         bin/marmot
-        touch -t 200001010000 lib/*.jsa && bin/marmot
+        touch -t 200001010000 lib/*.aot && bin/marmot
         """;
     assertThat(events(script)).containsExactly("warm-up", "slow", "slow", "warm-up", "fast");
   }

@@ -30,9 +30,9 @@ final class Wedge {
   }
 
   /** Whether it has stood still since a call that is longer ago than the patience. */
-  @SuppressWarnings("deprecation") // what replaces getId is not in Java 17
   synchronized boolean holds() {
-    long now = inStep ? ManagementFactory.getThreadMXBean().getThreadCpuTime(thread.getId()) : -1;
+    long now =
+        inStep ? ManagementFactory.getThreadMXBean().getThreadCpuTime(thread.threadId()) : -1;
     if (now < 0 || now != used) {
       used = now;
       sinceNanos = System.nanoTime();

@@ -1,6 +1,6 @@
 package dev.marmot.node.exec;
 
-import com.sun.jna.Native;
+import dev.marmot.libc.CFunction;
 import java.io.File;
 import java.io.IOException;
 import java.net.URI;
@@ -30,20 +30,26 @@ public final class Subreaper {
       "$@" 2>&3 3>&-
       code=$?
       while read -r -d ' ' _ </proc/$$/task/$$/children; do read -r -t 0.01 _ <>/proc/$$/fd/0; done
-      exit $code""";
+      exit $code\
+      """;
+
+  private static final int PR_SET_CHILD_SUBREAPER = 36;
+  private static final int F_SETFD = 2;
+  private static final int FD_CLOEXEC = 1;
 
   private Subreaper() {}
 
   /** Becomes the command, as a subreaper. */
   public static void main(String[] command) throws IOException {
-    boolean adopts = Unix.becomeSubreaper(); // first, because loading JNA opens files
-    Stream.of(Objects.requireNonNull(new File("/proc/self/fd").list()))
-        .map(Integer::valueOf)
-        .filter(descriptor -> descriptor > 2)
-        .forEach(Unix::closeOnExec);
-    if (!adopts || !Unix.exec(command)) {
-      throw new IOException("cannot start a subreaper: error " + Native.getLastError());
+    int result = CFunction.PRCTL.call(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);
+    if (result == 0) {
+      Stream.of(Objects.requireNonNull(new File("/proc/self/fd").list()))
+          .map(Integer::valueOf)
+          .filter(descriptor -> descriptor > 2)
+          .forEach(descriptor -> CFunction.FCNTL.call(descriptor, F_SETFD, FD_CLOEXEC));
+      result = CFunction.EXECVP.call(command[0], command);
     }
+    throw new IOException("cannot start a subreaper: " + CFunction.describe(-result));
   }
 
   /**
@@ -77,11 +83,8 @@ public final class Subreaper {
             "-XX:TieredStopAtLevel=1",
             "-XX:-UsePerfData",
             "--enable-native-access=ALL-UNNAMED"));
-    System.getProperties().stringPropertyNames().stream()
-        .filter(name -> name.matches("(jna|java\\.io)\\.tmpdir|jna\\.boot\\..*"))
-        .forEach(name -> command.add("-D" + name + "=" + System.getProperty(name)));
     String classPath =
-        Stream.of(Subreaper.class, Native.class)
+        Stream.of(Subreaper.class, CFunction.class)
             .map(type -> type.getProtectionDomain().getCodeSource().getLocation())
             .map(location -> URI.create(location.toString()).getSchemeSpecificPart())
             .distinct()

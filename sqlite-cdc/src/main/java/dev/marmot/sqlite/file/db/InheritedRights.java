@@ -1,9 +1,8 @@
 package dev.marmot.sqlite.file.db;
 
-import com.sun.jna.NativeLong;
+import dev.marmot.libc.CFunction;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.charset.Charset;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -41,8 +40,8 @@ public final class InheritedRights {
     try {
       Files.setAttribute(file, "unix:mode", wanted.mode());
       Files.setAttribute(file, "unix:gid", wanted.gid());
-      return Arrays.equals(acl(file), acl(model));
-    } catch (FileSystemException | LinkageError e) {
+      return CFunction.LGETXATTR.exists() && Arrays.equals(acl(file), acl(model));
+    } catch (FileSystemException e) {
       log.atDebug().setCause(e).log("copying a file, so that it inherits from its folder");
       return false;
     }
@@ -50,10 +49,8 @@ public final class InheritedRights {
 
   /** Empty if it has none. */
   private static byte[] acl(Path file) {
-    byte[] path = (file + "\0").getBytes(Charset.forName(System.getProperty("native.encoding")));
     byte[] acl = new byte[MOST_ACL_BYTES];
-    NativeLong length =
-        SystemCalls.lgetxattr(path, "system.posix_acl_access", acl, new NativeLong(acl.length));
-    return Arrays.copyOf(acl, Math.max(0, length.intValue()));
+    int length = CFunction.LGETXATTR.call(file, "system.posix_acl_access", acl, acl.length);
+    return Arrays.copyOf(acl, Math.max(0, length));
   }
 }

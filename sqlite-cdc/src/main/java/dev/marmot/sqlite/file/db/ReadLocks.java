@@ -19,9 +19,6 @@ final class ReadLocks {
   private final Path database;
 
   @GuardedBy("this")
-  private boolean usable = true;
-
-  @GuardedBy("this")
   private @Nullable ShmFile index;
 
   ReadLocks(Path database) {
@@ -29,9 +26,6 @@ final class ReadLocks {
   }
 
   synchronized OpenTransactions look() {
-    if (!usable) {
-      return OpenTransactions.UNKNOWN;
-    }
     try {
       if (index == null || !index.isOpen()) {
         index = ShmFile.find(database).orElse(null);
@@ -44,12 +38,6 @@ final class ReadLocks {
           : OpenTransactions.NONE;
     } catch (IOException e) {
       log.atDebug().setCause(e).log("locks not read"); // the next use of the file reports why
-    } catch (LinkageError e) { // JNA could not unpack or load its library
-      usable = false;
-      log.atWarn()
-          .setCause(e)
-          .log(
-              "cannot look for open transactions: changes wait for the application's commits instead");
     }
     return OpenTransactions.UNKNOWN;
   }

@@ -87,7 +87,7 @@ public final class RestartGuard implements AutoCloseable {
       Locks taken = new Locks(index, new TruncationMark(Path.of(database.toRealPath() + "-wal")));
       var unused = taken.step(false);
       locks = taken;
-    } catch (IOException | LinkageError e) {
+    } catch (IOException e) {
       report(e);
       return;
     }

@@ -1,6 +1,6 @@
 package dev.marmot.sqlite.file.db;
 
-import com.sun.jna.Native;
+import dev.marmot.libc.CFunction;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -67,10 +67,7 @@ final class ShmFile {
     this.file = file;
   }
 
-  /**
-   * Empty on other systems, and while this process does not have the database open in WAL mode. The
-   * methods throw a {@link LinkageError} if JNA cannot load its library.
-   */
+  /** Empty on other systems, and while this process does not have the database open in WAL mode. */
   static Optional<ShmFile> find(Path database) throws IOException {
     if (!SUPPORTED) {
       return Optional.empty();
@@ -109,28 +106,29 @@ final class ShmFile {
   }
 
   private OptionalInt ask(int command, int first, int last) throws IOException {
+    // A struct flock has type and whence, start, length, and the holder's process id.
     long[] lock = {F_WRLCK, first, last - first + 1L, 0};
-    check(SystemCalls.fcntl(descriptor, command, lock) == 0, "test a lock on");
+    check(CFunction.FCNTL.call(descriptor, command, lock), 0, "test a lock on");
     return (short) lock[0] == F_UNLCK ? OptionalInt.empty() : OptionalInt.of((int) lock[3]);
   }
 
   /** Takes a shared lock; false while a connection holds it exclusively. */
   boolean share(int lock) {
-    return set(lock, F_RDLCK);
+    return set(lock, F_RDLCK) == 0;
   }
 
   void release(int lock) throws IOException {
-    check(set(lock, F_UNLCK), "release a lock on");
+    check(set(lock, F_UNLCK), 0, "release a lock on");
   }
 
-  private boolean set(int lock, short type) {
-    return SystemCalls.fcntl(descriptor, F_OFD_SETLK, new long[] {type, lock, 1, 0}) == 0;
+  private int set(int lock, short type) {
+    return CFunction.FCNTL.call(descriptor, F_OFD_SETLK, new long[] {type, lock, 1, 0});
   }
 
   Log log() throws IOException {
     int[] words = new int[LAST_READ_MARK / Integer.BYTES + 1];
     long bytes = (long) words.length * Integer.BYTES;
-    check(SystemCalls.pread(descriptor, words, bytes, 0) == bytes, "read");
+    check(CFunction.PREAD.callLong(descriptor, words, bytes, 0), bytes, "read");
     return new Log(
         words[FRAMES / Integer.BYTES],
         words[COPIED / Integer.BYTES],
@@ -142,15 +140,18 @@ final class ShmFile {
    * caller shares that lock, and keeps it.
    */
   void clearLastMark() throws IOException {
-    if (isOpen() && set(LAST_READ_LOCK, F_WRLCK)) {
-      long written = SystemCalls.pwrite(descriptor, new int[] {UNUSED_MARK}, 4, LAST_READ_MARK);
-      check(share(LAST_READ_LOCK) && written == 4, "clear a read mark in");
+    if (isOpen() && set(LAST_READ_LOCK, F_WRLCK) == 0) {
+      long written =
+          CFunction.PWRITE.callLong(descriptor, new int[] {UNUSED_MARK}, 4, LAST_READ_MARK);
+      check(set(LAST_READ_LOCK, F_RDLCK), 0, "share a lock on");
+      check(written, 4, "clear a read mark in");
     }
   }
 
-  private void check(boolean done, String verb) throws IOException {
-    if (!done) {
-      throw new IOException("cannot %s %s: errno %d".formatted(verb, file, Native.getLastError()));
+  private void check(long result, long expected, String verb) throws IOException {
+    if (result != expected) {
+      String why = result < 0 ? CFunction.describe((int) -result) : "it is too short";
+      throw new IOException("cannot %s %s: %s".formatted(verb, file, why));
     }
   }
 }

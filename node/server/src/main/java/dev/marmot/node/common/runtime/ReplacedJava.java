@@ -9,9 +9,6 @@ import java.util.Optional;
 public final class ReplacedJava {
   private static final Path PROGRAM = Path.of("/proc/self/exe");
 
-  /** From this version on, Java warns of vfork(2). */
-  private static final int WITHOUT_VFORK = 25;
-
   private ReplacedJava() {}
 
   /**
@@ -20,10 +17,7 @@ public final class ReplacedJava {
    */
   public static void keepStartingProcesses() {
     if (Files.isSymbolicLink(PROGRAM)) {
-      System.getProperties()
-          .putIfAbsent(
-              "jdk.lang.Process.launchMechanism",
-              Runtime.version().feature() < WITHOUT_VFORK ? "VFORK" : "FORK");
+      System.getProperties().putIfAbsent("jdk.lang.Process.launchMechanism", "FORK");
     }
   }
 

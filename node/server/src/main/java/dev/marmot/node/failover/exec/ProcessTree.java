@@ -1,7 +1,7 @@
 package dev.marmot.node.failover.exec;
 
+import dev.marmot.libc.CFunction;
 import dev.marmot.node.exec.Subreaper;
-import dev.marmot.node.exec.Unix;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -26,16 +26,16 @@ import org.slf4j.LoggerFactory;
 final class ProcessTree implements ProcessSet {
   private static final Logger log = LoggerFactory.getLogger(ProcessTree.class);
   private static final long START_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final int SIGCONT = 18;
+  private static final int SIGSTOP = 19;
 
   private final Process reaper;
   private final ProcessHandle leader;
-  private final boolean canSignal;
   private final Deque<Long> stopped = new ArrayDeque<>();
 
-  private ProcessTree(Process reaper, ProcessHandle leader, boolean canSignal) {
+  private ProcessTree(Process reaper, ProcessHandle leader) {
     this.reaper = reaper;
     this.leader = leader;
-    this.canSignal = canSignal;
   }
 
   static ProcessSet start(Supplier<ProcessBuilder> gate) throws IOException, InterruptedException {
@@ -51,7 +51,7 @@ final class ProcessTree implements ProcessSet {
   }
 
   private static ProcessTree awaitLeader(Process reaper) throws IOException, InterruptedException {
-    boolean canSignal = canSignal(reaper);
+    CFunction.KILL.call(reaper.pid(), 0); // links the call, which would make the first pause slow
     long end = System.nanoTime() + START_NANOS;
     // Nothing announces the gate, so look for it until the shell exits.
     while (!reaper.waitFor(5, TimeUnit.MILLISECONDS) && System.nanoTime() - end < 0) {
@@ -60,24 +60,11 @@ final class ProcessTree implements ProcessSet {
               .filter(child -> ProcessTable.livesInGroup(child.pid(), child.pid()))
               .findFirst();
       if (leader.isPresent()) {
-        return new ProcessTree(reaper, leader.get(), canSignal);
+        return new ProcessTree(reaper, leader.get());
       }
     }
     reaper.destroyForcibly();
     throw new IOException("its parent process did not start");
-  }
-
-  /** Also loads JNA, which would make the first pause slow. */
-  private static boolean canSignal(Process process) {
-    try {
-      return Unix.kill(process.pid(), 0);
-    } catch (LinkageError e) {
-      log.atWarn()
-          .setCause(e)
-          .log(
-              "cannot pause the application: JNA does not load; set -Djna.tmpdir to a directory that allows programs");
-      return false;
-    }
   }
 
   @Override
@@ -114,7 +101,7 @@ final class ProcessTree implements ProcessSet {
     Set<Long> seen = new HashSet<>();
     // A process that exits meanwhile leaves new roots. They come last, because Linux sends SIGHUP
     // to a process group that is orphaned while one of its members is stopped.
-    while (canSignal && System.nanoTime() - deadlineNanos < 0) {
+    while (System.nanoTime() - deadlineNanos < 0) {
       List<Long> level = roots().stream().filter(pid -> !seen.contains(pid)).limit(1).toList();
       if (level.isEmpty()) {
         return;
@@ -132,7 +119,7 @@ final class ProcessTree implements ProcessSet {
     List<Long> running = new ArrayList<>(pids);
     running.removeIf(ProcessTable::standsStill);
     announce.accept(running);
-    running.removeIf(pid -> !Unix.kill(pid, Unix.SIGSTOP));
+    running.removeIf(pid -> CFunction.KILL.call(pid, SIGSTOP) != 0);
     running.forEach(stopped::push);
     for (long pid : running) {
       while (!ProcessTable.standsStill(pid) && System.nanoTime() - deadlineNanos < 0) {
@@ -143,7 +130,7 @@ final class ProcessTree implements ProcessSet {
 
   @Override
   public void resume() {
-    stopped.forEach(pid -> Unix.kill(pid, Unix.SIGCONT));
+    stopped.forEach(pid -> CFunction.KILL.call(pid, SIGCONT));
     stopped.clear();
   }
 

@@ -1,6 +1,6 @@
 package dev.marmot.node.control.api;
 
-import com.sun.jna.NativeLibrary;
+import dev.marmot.libc.CFunction;
 import dev.marmot.raft.JobThread;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -46,12 +46,11 @@ final class UserRelay implements AutoCloseable {
 
   /** A socket belongs to the file system user of the thread that opens it; see setfsuid(2). */
   private static <T> T as(int uid, Opening<T> socket) throws IOException {
-    var setfsuid = NativeLibrary.getProcess().getFunction("setfsuid");
-    int before = setfsuid.invokeInt(new Object[] {uid});
+    int before = CFunction.SETFSUID.call(uid);
     try {
       return socket.open();
     } finally {
-      setfsuid.invokeInt(new Object[] {before});
+      CFunction.SETFSUID.call(before);
     }
   }
 
