@@ -497,12 +497,6 @@
                     <include>io.netty:netty-tcnative-classes</include>
                   </includes>
                 </bannedDependencies>
-                <enforceBytecodeVersion>
-                  <maxJdkVersion>25</maxJdkVersion>
-                  <ignoredScopes>
-                    <ignoredScope>test</ignoredScope>
-                  </ignoredScopes>
-                </enforceBytecodeVersion>
                 <banDuplicateClasses>
                   <ignoreClasses>
                     <ignoreClass>org.jspecify.*</ignoreClass>

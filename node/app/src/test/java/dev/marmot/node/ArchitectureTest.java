@@ -45,6 +45,7 @@ class ArchitectureTest {
   private static JavaClasses marmot() {
     ArchConfiguration.get().setResolveMissingDependenciesFromClassPath(false);
     return new ClassFileImporter()
+        .withImportOption(location -> location.contains("/dev/marmot/"))
         .withImportOption(location -> !location.contains("/dev/marmot/shaded/"))
         .importUrls(
             Stream.of(

@@ -50,7 +50,7 @@ record ClosedSegments(long end) {
           (RaftLogIndex) field(worker.getClass(), "safeCacheEvictIndex").get(worker);
       safe.updateToMax(end, change -> {});
     } catch (ReflectiveOperationException e) {
-      throw new IllegalStateException("cannot limit the memory of a raft log: not Ratis 3.3.0", e);
+      throw new IllegalStateException("cannot limit the memory of a raft log: not Ratis 3.3", e);
     }
   }
 

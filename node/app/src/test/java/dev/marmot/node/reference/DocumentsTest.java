@@ -46,7 +46,7 @@ class DocumentsTest {
   private static final Pattern NAMED_CLASS = Pattern.compile("`((?:[a-z]+\\.)+[A-Z]\\w+)`");
 
   private static final Pattern NAMED_PACKAGE =
-      Pattern.compile("`((?:proto|raft|sqlite|directory|node)(?:\\.[a-z0-9]+)*)`");
+      Pattern.compile("`((?:proto|libc|raft|sqlite|directory|node)(?:\\.[a-z0-9]+)*)`");
 
   private final Map<Path, Set<String>> anchors = new HashMap<>();
 
