@@ -72,6 +72,6 @@ def shop(trial: Trial) -> Outcome:
         trial.under_faults(work)
         if not (problems := differences(trial)):
             consumer.catch_up()
-    races = {table: len({str(entry["key"]) for entry in trial.lost(table)}) for table in ("customer", "hits", "stock")}
+    races = {table: len({str(entry["key"]) for entry in trial.lost(table)}) for table in ("customer", "hits", "depot")}
     problems += [f"no conflict in {table}" for table, count in races.items() if not count]
     return trial.outcome(f"rows in conflict: {races}; {dict(consumer.counts)}", problems)

@@ -77,8 +77,8 @@ def check(home: str, old: str, has_sink: bool = False) -> None:
         wanted = [(1, *(len(load.commits) for load in loads))]
         for node in nodes:
             expect(f"{node.name} has every update", str(rows(node.db, "score")), str(wanted))
-            expect(f"{node.name} has undone the moves", str(rows(node.db, "child")), "[(1, 1), (2, 1), (3, 1)]")
-            expect(f"{node.name} has kept the deletes", str(rows(node.db, "parent")), "[(1,)]")
+            expect(f"{node.name} has kept the moves", str(rows(node.db, "child")), "[(1, 2), (2, 3), (3, 4)]")
+            expect(f"{node.name} has undone the deletes", str(rows(node.db, "parent")), "[(1,), (2,), (3,), (4,)]")
         if has_sink:
             _expect_feed(sink, wanted[0])
 

@@ -8,7 +8,7 @@ const { useState } = globalThis.preactHooks;
 const NEWEST = Number.MAX_SAFE_INTEGER;
 
 const REASONS = {
-  OVERWRITTEN: "A concurrent write to the same row won (last-writer-wins).", INSERTED_TWICE: "Two nodes inserted the same key. The later insert won.",
+  OVERWRITTEN: "A concurrent write to the same row won (last-writer-wins).", INSERTED_TWICE: "Two nodes inserted the same key. The other insert won.",
   DELETED: "A concurrent delete won.", DISPLACED: "Another row took this row's UNIQUE value.",
   EQUAL: "Both nodes wrote the same values.", DROPPED: "The table or column was dropped concurrently.", SCHEMA: "A concurrent schema change won.",
   RENUMBERED: "Both rows were kept. This one got a new key.", PENDING: "The row conflicted with a pending local write.",

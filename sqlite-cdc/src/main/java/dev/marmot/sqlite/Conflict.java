@@ -75,6 +75,11 @@ public record Conflict(
     return key.keyOnly().edited(Edit.of(Edit.Kind.PATCH), false);
   }
 
+  /** Whether another row has taken its key or UNIQUE value, so that its children went with it. */
+  public boolean isDisplaced() {
+    return reason == Reason.DISPLACED || reason == Reason.INSERTED_TWICE;
+  }
+
   /** Whether its values are in another row. Only the entry of the node that added them says so. */
   public boolean isAbsorbed() {
     return now.filter(key -> key.edit().isPatch()).isPresent();
@@ -101,7 +106,7 @@ public record Conflict(
   public enum Reason {
     /** A concurrent write of the same row was ordered later. */
     OVERWRITTEN,
-    /** Two nodes inserted different rows under the same key; this one was ordered first. */
+    /** Two nodes inserted different rows under the same key, and the other one stays. */
     INSERTED_TWICE,
     /** The row was deleted concurrently. */
     DELETED,

@@ -158,8 +158,6 @@ public record ProtocolRules(int windowKeys, int pieceBytes, int chunkBytes, Set<
     PENDING_KEYS_FOLLOW,
     /** SQLite chooses no key that another node has used, also where that row is not stored. */
     USED_KEYS_ARE_SKIPPED,
-    /** What references a row that loses its supplied key to another goes to the conflict log. */
-    ORPHANS_LEAVE,
     /** A row in its origin's block keeps its key: an earlier one that has overrun moves. */
     OWNERS_KEEP_THEIR_KEYS,
     /** The ordered rows that hold the key of such a row follow it. */

@@ -13,8 +13,6 @@ public record RowEvent(
   public enum Kind {
     /** The ordered row has changed. */
     CHANGED,
-    /** Another insert has taken the key of a new row, and with it the children. */
-    REPLACED,
     /** The origin's file has the row as it is before, but the mirror as it is afterwards. */
     CORRECTED,
     /** The origin's file has a new row, for which another one stands in the mirror. */

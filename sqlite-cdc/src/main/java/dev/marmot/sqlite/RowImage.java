@@ -13,7 +13,7 @@ import java.util.function.UnaryOperator;
  *     has not seen it: the row counts as concurrent with whatever stands there
  * @param keyHash hash of the table's name and the canonical key, the same on every node
  * @param inserted where it was written, the row was new: its first change since the last capture
- *     was an INSERT. SQLite tells triggers no difference between INSERT and REPLACE of a row
+ *     was an INSERT, or its before-image shows a free key. SQLite tells triggers no difference between INSERT and REPLACE of a row
  * @param resent no application wrote it since the last capture: Marmot sends a row that was there
  * @param movable SQLite chose its key when it was inserted since the last capture: if another node
  *     has given the key, too, the row gets another one
@@ -198,6 +198,12 @@ public record RowImage(
   public RowImage numbered(boolean mayMove, KeyOwnership block) {
     return new RowImage(
         shape, key, values, tombstone, over, keyHash, inserted, resent, mayMove, block, edit);
+  }
+
+  /** The same with whether its key was free at its origin. */
+  public RowImage inserted(boolean isNew) {
+    return new RowImage(
+        shape, key, values, tombstone, over, keyHash, isNew, resent, movable, ownership, edit);
   }
 
   /** The same, and its origin had seen nothing of what is under the key. */

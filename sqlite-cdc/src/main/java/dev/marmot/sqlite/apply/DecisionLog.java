@@ -1,5 +1,7 @@
 package dev.marmot.sqlite.apply;
 
+import java.util.Optional;
+
 import dev.marmot.sqlite.Decision;
 import dev.marmot.sqlite.RowEvent;
 import dev.marmot.sqlite.RowImage;
@@ -26,7 +28,17 @@ public record DecisionLog(OpenTransaction open, MergeState state, boolean isCopy
   }
 
   public void add(RowEvent event) {
-    open.run("write the history of a row", () -> state.history().add(event));
+    open.run("write the history of a row", () -> state.history().add(event, List.of()));
+  }
+
+  /** The same with the whole row that the event deletes. */
+  public void addDelete(RowEvent event, RowImage row) {
+    open.run("write the history of a row", () -> state.history().add(event, List.of(row)));
+  }
+
+  /** That row; empty for any other event. */
+  public Optional<RowImage> remains(RowEvent event) {
+    return open.get("read the history of a row", () -> state.history().remains(event.id()));
   }
 
   /** Keeps the patches that undo the updates of one change set. */

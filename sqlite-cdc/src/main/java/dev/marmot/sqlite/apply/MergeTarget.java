@@ -145,8 +145,13 @@ public final class MergeTarget {
         .isPresent();
   }
 
-  public boolean hasGeneratedColumns(ReplicaRow row) {
-    return rules(row).filter(TableRules::hasGeneratedColumns).isPresent();
+  /** By column, the declared defaults that are the same for every row of the table. */
+  public Map<Integer, SqliteValue> defaults(ReplicaRow row) {
+    return rules(row).map(it -> in.open().get("read the schema", it::defaults)).orElse(Map.of());
+  }
+
+  public boolean hasExpressions(ReplicaRow row) {
+    return rules(row).filter(TableRules::hasExpressions).isPresent();
   }
 
   /**

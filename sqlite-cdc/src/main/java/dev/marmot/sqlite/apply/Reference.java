@@ -1,5 +1,7 @@
 package dev.marmot.sqlite.apply;
 
+import dev.marmot.sqlite.capture.patch.MergePolicy;
+
 import dev.marmot.sqlite.KeyReference;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
@@ -27,6 +29,10 @@ public record Reference(ApplyTransaction tx, RowContext in, Declared key) {
 
   private DeclaredForeignKeys keys() throws SQLException {
     return in.side().merging().foreignKeys();
+  }
+
+  public String childTable() {
+    return key.child().name();
   }
 
   public String parentTable() {
@@ -115,6 +121,15 @@ public record Reference(ApplyTransaction tx, RowContext in, Declared key) {
     return read(() -> keys().children(database, key, values)).stream()
         .filter(found -> !found.contains(SqliteValue.Null.NULL))
         .map(found -> tombstone(key.child(), found));
+  }
+
+  /** Whether a child keeps its parent from being deleted. */
+  public boolean restricts() {
+    MergePolicy policy = in.side().merging().policy();
+    return (key.onDelete().equals("RESTRICT") || key.onDelete().equals("NO ACTION"))
+        && !policy.says(PolicyRule.Kind.CASCADE, childTable())
+        && !policy.says(PolicyRule.Kind.REPORT, childTable())
+        && !policy.isDisposable(childTable());
   }
 
   /** What becomes of a child whose parent is deleted. */

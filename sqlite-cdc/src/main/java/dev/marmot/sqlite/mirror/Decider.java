@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.mirror;
 
+
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
 import dev.marmot.sqlite.Decision;
@@ -44,7 +45,6 @@ public final class Decider {
   private final ApplyTransaction tx;
   private final MergeTarget target;
   private final WriterWindow window;
-  private final ProtocolRules rules;
   private final Applying applying;
   private final boolean contended;
   private final RowStates states;
@@ -73,7 +73,6 @@ public final class Decider {
     this.tx = tx;
     this.target = tx.merging();
     this.window = window;
-    this.rules = rules;
     this.applying = applying;
     this.contended = contended;
     this.states = new RowStates(tx, window, rules, applying);
@@ -135,7 +134,7 @@ public final class Decider {
   private Stream<RowImage> replacedKeys() {
     return Stream.concat(
             sent.values().stream().filter(it -> it.edit().replaces() || isInsert(it)),
-            draft.fit().changes().stream().filter(Change::isNew).map(Change::wanted))
+            draft.fit().changes().stream().filter(it -> it.isNew() && !draft.hasReturned(it)).map(Change::wanted))
         .map(RowImage::keyOnly)
         .distinct();
   }
@@ -214,7 +213,7 @@ public final class Decider {
     Resolution one = resolve(image);
     RowEvent gone = correction(one.sent()).orElse(null);
     if (gone == null) {
-      return one;
+      return revivesForgotten(one) ? dropped(one) : one;
     }
     boolean moves = gone.kind() == RowEvent.Kind.CORRECTED && !gone.after().tombstone();
     Optional<RowImage> there =
@@ -229,6 +228,21 @@ public final class Decider {
     }
     outcomes.ignored(one);
     return merge(tx.under(one.sent(), there.get().key()), there.get());
+  }
+
+  /** Whether a patch would bring back a row that has left its key before the history begins. */
+  private boolean revivesForgotten(Resolution one) {
+    Edit edit = one.sent().edit();
+    return edit.hasBeforeImage()
+        && edit.kind() != Edit.Kind.UPSERT
+        && Outcomes.ordered(one).tombstone()
+        && !one.result().tombstone()
+        && isForgotten(one.sent());
+  }
+
+  /** Whether the history may lack what has happened under a key since the origin saw it. */
+  private boolean isForgotten(RowImage key) {
+    return contended && history.isIncomplete(key) && history.departure(key).isEmpty();
   }
 
   /** Present if the mirror has not left the origin's row under that key. */
@@ -349,12 +363,13 @@ public final class Decider {
 
   /** Empty if it only writes the ordered row again. */
   private Optional<Change> insert(RowImage image) {
-    Resolution one = resolve(image);
+    RowImage formerKey = formerKeys.get(image.keyHash());
+    Resolution one = resolve(formerKey == null ? image : image.inserted(false));
     RowImage row = one.sent().content();
     RowImage ordered = Outcomes.ordered(one);
-    RowImage formerKey = formerKeys.get(image.keyHash());
+    boolean taken = !ordered.tombstone() && isUnseen(ordered, image);
     if (formerKey != null) {
-      return Optional.of(changeKey(formerKey, one));
+      return Optional.of(changeKey(formerKey, one, taken));
     }
     if (isDuplicate(one)) {
       join(one);
@@ -363,19 +378,25 @@ public final class Decider {
     boolean another =
         !ordered.tombstone()
             && !ordered.sameContent(row)
-            && (image.reusesKey()
-                || (contended && (history.isInserted(row) || history.isMisplaced(row))));
+            && (taken ? !isUpdate(image, ordered) : image.reusesKey());
     if (ordered.tombstone() || another || draft.fit().formerly(ordered).isPresent()) {
       Change change = checked(draft.fit().add(new Change(row.keyOnly(), row, Change.Source.WRITE)));
       draft.inserted(change, one.sent());
-      outcomes.add(one, Optional.of(change), true);
+      outcomes.add(taken ? one.withoutLosses() : one, Optional.of(change), true);
       return Optional.of(change);
     }
     outcomes.add(one, Optional.of(add(one, row)), true); // REPLACE is an update
     return Optional.empty();
   }
 
-  /** Whether another node has just inserted the same row, apart from times and counts. */
+  /** Whether an insert updates the row that another node has inserted under its key. */
+  private boolean isUpdate(RowImage insert, RowImage earlier) {
+    return (insert.reusesKey() || target.overwrites(insert.table()))
+        && !history.hasMoved(earlier)
+        && !history.isMisplaced(earlier);
+  }
+
+  /** Whether another node has just inserted the same row, apart from times, counts and defaults. */
   private boolean isDuplicate(Resolution one) {
     RowImage insert = one.sent();
     RowImage ordered = Outcomes.ordered(one);
@@ -390,9 +411,8 @@ public final class Decider {
 
   private void join(Resolution insert) {
     RowImage sent = insert.sent();
-    Resolution one =
-        merge(
-            sent.edited(draft.groups(sent).upsert(sent.values()), false), Outcomes.ordered(insert));
+    RowImage ordered = Outcomes.ordered(insert);
+    Resolution one = merge(new Duplicates(tx, applying.changes()).asUpdate(sent, ordered), ordered);
     outcomes.joins(sent);
     outcomes.add(one, Optional.of(add(one, one.result().content())), true);
   }
@@ -404,7 +424,7 @@ public final class Decider {
   }
 
   /** The first change of a key wins over a later one, and any change of it over a delete. */
-  private Change changeKey(RowImage formerKey, Resolution arrived) {
+  private Change changeKey(RowImage formerKey, Resolution arrived, boolean taken) {
     Resolution left = locate(formerKey);
     boolean vacated =
         Objects.requireNonNull(sent.get(formerKey.keyHash())).tombstone()
@@ -420,7 +440,8 @@ public final class Decider {
         outcomes.returned(left, change);
       }
     }
-    outcomes.add(arrived, Optional.of(change), true);
+    boolean joins = !change.isNew() && !Change.moves(change.former(), change.wanted());
+    outcomes.add(taken && !joins ? arrived.withoutLosses() : arrived, Optional.of(change), true);
     return change;
   }
 
@@ -441,7 +462,7 @@ public final class Decider {
     gone.ifPresent(it -> draft.departed(change, it));
     if (first.isPresent()) {
       draft.displace(change, window.originOf(first.get()), first.map(Conflict::absorbing));
-    } else if (gone.filter(history::isRemoved).isPresent()) {
+    } else if (gone.filter(history::isRemoved).isPresent() || isForgotten(left.sent())) {
       draft.displace(change, 0, Optional.empty());
     } else if (left.effect() == Effect.DROPPED) {
       lostDelete(left.sent(), window.originOf(left.sent()), origin());
@@ -449,54 +470,26 @@ public final class Decider {
     return checked(change);
   }
 
-  /**
-   * The later write keeps a key. A row that loses one which it was given returns to its former one.
-   * If it cannot, it stays, and the insert yields to it.
-   */
+  /** Removes the row whose key the origin has given to another one. */
   private void replaceOccupant(Change insert, RowImage image) {
-    RowImage row = insert.wanted();
-    Optional<RowImage> stored = tx.row(row).stored();
-    tx.row(row).unhold();
-    if (stored.isEmpty() || draft.fit().under(row).isPresent()) {
-      return;
-    }
-    RowImage occupant = stored.get();
-    if (contended && history.isMisplaced(occupant)) {
-      return;
-    }
-    if (!contended || !history.isInserted(row)) {
-      draft.fit().add(new Change(occupant, occupant.keyOnly(), Change.Source.WRITE));
-      return;
-    }
-    Optional<RowImage> back =
-        history.steps(occupant).stream()
-            .filter(it -> Change.moves(it.before(), it.after()))
-            .findFirst()
-            .map(it -> tx.under(occupant, it.before().key()));
-    if (insert.row().tombstone()
-        || Change.moves(row, insert.row())
-        || back.filter(it -> losesParent(occupant, it)).isPresent()) {
-      return;
-    }
-    Change earlier = draft.of(occupant);
-    if (back.isEmpty()) {
-      draft.replaced(earlier, !(keepsSuppliedKey(image) && rules.keep(Rule.ORPHANS_LEAVE)));
-    }
-    draft.setFor(
-        insert,
-        it -> it.tombstone() || it.keyHash() != row.keyHash(),
-        earlier,
-        back.orElse(occupant.keyOnly()));
+    ReplicaRow row = tx.row(insert.wanted());
+    Optional<RowImage> occupant = row.stored();
+    row.unhold();
+    occupant
+        .filter(it -> draft.fit().under(it).isEmpty() && !isUnseen(it, image))
+        .ifPresent(it -> draft.fit().add(new Change(it, it.keyOnly(), Change.Source.WRITE)));
   }
 
-  /** Whether the image is of a row that was certainly new, and keeps its key. */
-  private static boolean keepsSuppliedKey(RowImage image) {
-    return image.ownership() != RowImage.KeyOwnership.NONE && !image.movable();
+  /** Whether the origin's file has not had this row under the key of its insert. */
+  private boolean isUnseen(RowImage stored, RowImage insert) {
+    return contended
+        && (history.isInserted(stored)
+            || history.isMisplaced(stored)
+            || (history.isIncomplete(stored) && insert.inserted() && !isOwn(stored)));
   }
 
-  private boolean losesParent(RowImage row, RowImage moved) {
-    return target.constraints().from(row.table()).stream()
-        .filter(it -> !it.of(row).equals(it.of(moved)))
-        .anyMatch(it -> it.of(moved).filter(values -> it.parent(values).isEmpty()).isPresent());
+  private boolean isOwn(RowImage stored) {
+    WriterEntry writer = window.lastWriter(stored.keyHash());
+    return writer != null && writer.file() == applying.changes().file();
   }
 }

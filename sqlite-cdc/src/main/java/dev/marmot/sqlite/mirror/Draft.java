@@ -1,5 +1,8 @@
 package dev.marmot.sqlite.mirror;
 
+import java.util.Set;
+import java.util.HashSet;
+
 import dev.marmot.sqlite.ColumnGroups;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
@@ -40,10 +43,11 @@ public final class Draft {
   private final Map<Change, RowEvent> departures = new HashMap<>();
 
   private final Map<Change, Edit> inserts = new HashMap<>();
-  private final List<RowImage> dropped = new ArrayList<>();
+  private final Map<Long, RowImage> dropped = new HashMap<>();
+  private final Set<Change> returned = new HashSet<>();
 
-  /** The new rows that another insert has replaced, each with whether its children pass to that. */
-  private final Map<Change, Boolean> replaced = new HashMap<>();
+  /** The key hashes of the dropped updates that a returned row has taken in after all. */
+  private final Set<Long> rescued = new HashSet<>();
 
   /**
    * A step that is taken back if its cause is.
@@ -59,6 +63,10 @@ public final class Draft {
     this.applying = applying;
     this.window = window;
     this.fit = new Fit(tx, applying.changes().origin());
+  }
+
+  Applying applying() {
+    return applying;
   }
 
   Fit fit() {
@@ -168,7 +176,11 @@ public final class Draft {
    * @param now the key of the row that gets its children, as the entry names it
    */
   void displace(Change change, int winner, Optional<RowImage> now) {
-    log(change, change.row().edited(Edit.INSERT, false), Reason.DISPLACED, winner, now);
+    displace(change, Reason.DISPLACED, winner, now);
+  }
+
+  void displace(Change change, Reason reason, int winner, Optional<RowImage> now) {
+    log(change, change.row().edited(Edit.INSERT, false), reason, winner, now);
     now.ifPresent(key -> survivors.put(change, key.keyOnly()));
     set(change, change.wanted().keyOnly());
   }
@@ -194,13 +206,38 @@ public final class Draft {
 
   /** The origin has this row, but its update has had no effect. */
   void dropped(RowImage sent) {
-    dropped.add(sent);
+    dropped.put(sent.keyHash(), sent);
+  }
+
+  Optional<RowImage> droppedUnder(RowImage key) {
+    return Optional.ofNullable(dropped.get(key.keyHash()));
+  }
+
+  /**
+   * The change brings back a row that the origin still has, and that has left by this event.
+   *
+   * @param updated whether the row has the origin's dropped update
+   */
+  void returned(Change change, RowEvent event, boolean updated) {
+    departed(change, event);
+    returned.add(change);
+    if (updated) {
+      rescued.add(change.wanted().keyHash());
+    }
+  }
+
+  boolean hasReturned(Change change) {
+    return returned.contains(change);
+  }
+
+  boolean isRescued(RowImage sent) {
+    return rescued.contains(sent.keyHash());
   }
 
   /** Whether such a row is the parent that a child with these values has at the origin. */
   boolean isDroppedParent(Reference reference, List<SqliteValue> values) {
     return reference.parentKey(values).isEmpty()
-        && dropped.stream()
+        && dropped.values().stream()
             .anyMatch(
                 it -> it.table().equals(reference.parentTable()) && reference.names(values, it));
   }
@@ -246,19 +283,6 @@ public final class Draft {
       set(survivor.get(), sum);
     }
     return valid;
-  }
-
-  /** Another insert has taken the key of this new row. */
-  void replaced(Change change, boolean childrenPass) {
-    replaced.put(change, childrenPass);
-  }
-
-  boolean isReplaced(Change change) {
-    return replaced.containsKey(change);
-  }
-
-  boolean passesChildren(Change change) {
-    return replaced.getOrDefault(change, false) && change.row().tombstone();
   }
 
   /** Replaces the change's entry with that reason. */

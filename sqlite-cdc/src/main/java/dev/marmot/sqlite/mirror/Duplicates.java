@@ -1,5 +1,9 @@
 package dev.marmot.sqlite.mirror;
 
+import java.util.Map;
+import java.util.Collections;
+import dev.marmot.sqlite.ColumnGroups;
+
 import dev.marmot.sqlite.ChangeSet;
 import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.RowImage;
@@ -19,7 +23,7 @@ record Duplicates(ApplyTransaction tx, ChangeSet changes) {
   private static final SqliteValue ZERO = new SqliteValue.Int(0);
 
   /**
-   * Whether the earlier row lacks nothing of the insert but its increments. A counter that begins
+   * Whether the earlier row lacks nothing of the insert but its {@link #additions}. A counter that begins
    * above zero can be a count or a starting value, so it makes another row.
    *
    * @param insert with the first values of its counters
@@ -39,7 +43,43 @@ record Duplicates(ApplyTransaction tx, ChangeSet changes) {
         return false;
       }
     }
-    return target.areEqual(insert.content().with(values), earlier);
+    RowImage later = insert.content().with(values);
+    return target.areEqual(withChoices(later, earlier), withChoices(earlier, later));
+  }
+
+  /** A row that has the other one's values in the groups which it has left at their defaults. */
+  private RowImage withChoices(RowImage row, RowImage other) {
+    MergeTarget target = tx.merging();
+    List<Integer> differing = RowPatches.differing(row, other);
+    if (differing.isEmpty() || target.overwrites(row.table())) {
+      return row;
+    }
+    ColumnGroups groups = target.groups(tx.row(row)).orElseThrow();
+    Map<Integer, SqliteValue> defaults = target.defaults(tx.row(row));
+    List<SqliteValue> values = new ArrayList<>(row.values());
+    for (List<Integer> group : groups.groups()) {
+      List<Integer> open = group.stream().filter(differing::contains).toList();
+      if (Collections.disjoint(open, groups.unique())
+          && open.stream().allMatch(it -> values.get(it).equals(defaults.get(it)))) {
+        open.forEach(it -> values.set(it, other.values().get(it)));
+      }
+    }
+    return row.with(values);
+  }
+
+  /** The patch with a duplicate's increments, and its choices where the earlier row has none. */
+  RowImage additions(RowImage insert, RowImage earlier) {
+    RowImage choices = RowPatches.losing(withChoices(earlier, insert), earlier);
+    return RowPatches.united(increments(insert), choices, true);
+  }
+
+  /** A duplicate under the earlier row's key, as an update that also sets its times. */
+  RowImage asUpdate(RowImage insert, RowImage earlier) {
+    RowImage row = withChoices(insert, earlier);
+    List<SqliteValue> former = new ArrayList<>(row.values());
+    RowPatches.differing(withChoices(earlier, insert), earlier)
+        .forEach(column -> former.set(column, earlier.values().get(column)));
+    return row.edited(tx.merging().groups(tx.row(row)).orElseThrow().upsert(former), false);
   }
 
   /** The part of an insert or a patch that adds to counters. */

@@ -1,5 +1,7 @@
 package dev.marmot.sqlite.mirror;
 
+import dev.marmot.sqlite.Conflict.Reason;
+
 import dev.marmot.sqlite.ChangeSet;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Held;
@@ -41,8 +43,11 @@ record FirstClaims(
       draft.displace(draft.of(other), changes.origin(), Optional.empty());
       draft.fit().enqueue(change);
     } else if (change.isNew() || !tx.merging().keeps(MergeRule.FIRST_CLAIM_WINS)) {
+      boolean twice =
+          draft.asInsert(change).filter(it -> it.keyHash() == other.keyHash()).isPresent();
       draft.displace(
           change,
+          twice ? Reason.INSERTED_TWICE : Reason.DISPLACED,
           window.originOf(other),
           absorbing(change, other).or(() -> survivor(change.row(), other)));
     } else {
@@ -71,13 +76,14 @@ record FirstClaims(
                 || writer.file() == changes.file()));
   }
 
-  /** The key of the row that has got the increments of a duplicate, which then loses nothing. */
+  /** The key of the row that has got the additions of a duplicate, which then loses nothing. */
   private Optional<RowImage> absorbing(Change change, RowImage winner) {
+    Duplicates duplicates = new Duplicates(tx, changes);
     return draft
         .asInsert(change)
         .filter(it -> !tx.merging().upserts(it.table()))
-        .filter(it -> new Duplicates(tx, changes).losesNothing(it, winner))
-        .map(Duplicates::increments)
+        .filter(it -> duplicates.losesNothing(it, winner))
+        .map(it -> duplicates.additions(it, winner))
         .filter(it -> it.edit().former().isEmpty() || draft.absorb(it, winner))
         .map(it -> Conflict.absorbing(winner));
   }

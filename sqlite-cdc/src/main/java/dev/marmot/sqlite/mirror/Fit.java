@@ -121,6 +121,11 @@ public final class Fit {
     return place(change).settled();
   }
 
+  /** Whether that is so for all changes. */
+  boolean isSettled() {
+    return queue.isEmpty();
+  }
+
   /** Returns the changes that were added, or have got another row, since the last call. */
   public List<Change> write(Rules rules) {
     while (!queue.isEmpty()) {

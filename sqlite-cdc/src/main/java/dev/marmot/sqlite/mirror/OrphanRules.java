@@ -1,5 +1,8 @@
 package dev.marmot.sqlite.mirror;
 
+import java.util.LinkedHashSet;
+import java.util.SequencedSet;
+
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
 import dev.marmot.sqlite.MergeRule;
@@ -33,14 +36,22 @@ final class OrphanRules {
   private final Draft draft;
   private final RowHistory history;
   private final Vacancies vacancies;
+  private final UsedParents usedParents;
 
   /** No row is given the same version twice, so the rounds end. */
   private final Set<List<Object>> tried = new HashSet<>();
+
+  /** The changes in which a remedy for one reference has changed another one. */
+  private final SequencedSet<Change> strays = new LinkedHashSet<>();
 
   /** A stored row and one of its references. */
   private record Child(RowImage row, Reference reference, List<SqliteValue> values) {
     boolean isIn(RowImage version) {
       return reference.of(version).filter(values::equals).isPresent();
+    }
+
+    boolean hasParent(Optional<RowImage> parent) {
+      return parent.filter(it -> reference.names(values, it)).isPresent();
     }
   }
 
@@ -50,14 +61,14 @@ final class OrphanRules {
    * @param vacancy present if that is the work of this change set
    * @param successor the row itself, or the one that stands for it
    * @param follows whether children follow it whatever they declare, since no application moved it
-   * @param passes whether they pass to another insert of its key
    */
   private record Fate(
       Optional<Vacancy> vacancy,
       Optional<RowImage> successor,
       boolean follows,
-      boolean passes,
-      int winner) {}
+      int winner) {
+    static final Fate UNKNOWN = new Fate(Optional.empty(), Optional.empty(), false, 0);
+  }
 
   OrphanRules(
       ApplyTransaction tx, WriterWindow window, int origin, Draft draft, RowHistory history) {
@@ -68,6 +79,7 @@ final class OrphanRules {
     this.draft = draft;
     this.history = history;
     this.vacancies = new Vacancies(target.constraints());
+    this.usedParents = new UsedParents(tx, window, draft, history, vacancies);
   }
 
   /** Gives other rows to some changes; those are checked again once they are written. */
@@ -83,6 +95,15 @@ final class OrphanRules {
           fate(child).ifPresent(fate -> resolve(child, fate));
         }
       }
+    }
+    // A stray's parent may be about to follow, too.
+    while (draft.fit().isSettled() && !strays.isEmpty()) {
+      Change stray = strays.removeFirst();
+      target.constraints().from(stray.row().table()).stream()
+          .flatMap(it -> it.of(stray.row()).map(values -> new Child(stray.row(), it, values)).stream())
+          .filter(it -> !it.isIn(stray.former()) && !it.isIn(stray.wanted()) && !isTaken(it))
+          .findFirst()
+          .ifPresent(it -> resolve(it, Fate.UNKNOWN));
     }
   }
 
@@ -101,9 +122,10 @@ final class OrphanRules {
     for (Vacancy vacancy : left) {
       if (!holder.equals(Optional.of(vacancy.parent()))
           && (attached
-              ? wasPromised(child, vacancy, parent.isPresent())
+              ? wasPromised(child, vacancy)
               : isLeftBehind(child, vacancy, left, parent.isPresent()))) {
-        return Optional.of(fate(child, vacancy));
+        // The row that stands for the parent may have its very key.
+        return Optional.of(fate(child, vacancy)).filter(it -> !child.hasParent(it.successor()));
       }
     }
     boolean supplied =
@@ -114,13 +136,9 @@ final class OrphanRules {
   }
 
   /** Whether the change set has given the child to a version that has lost. */
-  private static boolean wasPromised(Child child, Vacancy vacancy, boolean taken) {
+  private static boolean wasPromised(Child child, Vacancy vacancy) {
     Change parent = vacancy.parent();
-    boolean byValue = child.reference().parentKey(child.values()).isEmpty();
-    // Who references the very value that a new row has lost means the row that has it.
-    return !parent.isDerived()
-        && child.reference().names(child.values(), parent.wanted())
-        && !(taken && byValue && parent.isNew());
+    return !parent.isDerived() && child.reference().names(child.values(), parent.wanted());
   }
 
   /** Whether the origin has left the child without its parent only because it did not know. */
@@ -156,11 +174,9 @@ final class OrphanRules {
             .filter(it -> !it.tombstone())
             .or(() -> draft.survivor(parent).flatMap(draft::present)),
         !vacancy.isFormer() || child.reference().names(child.values(), parent.wanted()),
-        draft.passesChildren(parent) && isTaken(child),
         origin);
   }
 
-  /** A row that replaces the parent under its key need not have the values that the child names. */
   private static boolean isTaken(Child child) {
     return child.reference().parent(child.values()).isPresent();
   }
@@ -169,16 +185,12 @@ final class OrphanRules {
     Reference reference = child.reference();
     Optional<RowEvent> event = history.departure(reference, child.values());
     if (event.isEmpty()) {
-      return Optional.of(new Fate(Optional.empty(), Optional.empty(), false, false, 0))
+      return Optional.of(Fate.UNKNOWN)
           .filter(it -> !taken && history.mayHaveHad(reference, child.values()));
     }
     Optional<RowImage> successor = history.successor(event.get()).flatMap(draft::present);
     boolean corrected = event.get().kind().isOfOrigin();
-    if (successor.filter(it -> reference.names(child.values(), it)).isPresent()
-        || (taken
-            && corrected
-            && successor.isEmpty()
-            && reference.parentKey(child.values()).isEmpty())) {
+    if (child.hasParent(successor)) {
       return Optional.empty();
     }
     return Optional.of(
@@ -186,11 +198,17 @@ final class OrphanRules {
             Optional.empty(),
             successor,
             corrected || event.get().file() == 0,
-            taken && event.get().kind() == RowEvent.Kind.REPLACED,
             window.originOf(event.get().before())));
   }
 
   private void resolve(Child child, Fate fate) {
+    int user =
+        draft.fit().under(child.row()).filter(it -> !it.isDerived()).isPresent()
+            ? origin
+            : window.originOf(child.row());
+    if (usedParents.bringBack(child.row(), child.reference(), child.values(), user)) {
+      return;
+    }
     Change change = draft.of(child.row());
     if (change.wanted().tombstone()
         && target.keepsUpdatedRows(child.row().table())
@@ -204,13 +222,8 @@ final class OrphanRules {
         change.isNew()
             || !target.keeps(MergeRule.MOVES_ARE_UNDONE)
             || (change.isDerived() && history.isNew(change.former()));
-    boolean replaced =
-        fate.vacancy().map(Vacancy::parent).filter(draft::isReplaced).isPresent() && isTaken(child);
-    if (action.remedy() == Remedy.REPORT || fate.passes() || (replaced && !isNew)) {
+    if (action.remedy() == Remedy.REPORT) {
       draft.log(change, child.row().plain(), Reason.ORPHANED, fate.winner(), Optional.empty());
-      if (action.remedy() != Remedy.REPORT && !fate.passes()) {
-        draft.warn(change, Reason.ORPHANED);
-      }
       return;
     }
     Optional<RowImage> follow =
@@ -227,7 +240,7 @@ final class OrphanRules {
     boolean deleted = fate.successor().isEmpty();
     boolean clears =
         isNew
-            ? action.remedy() != Remedy.DELETE && !replaced && (toNull || deleted)
+            ? action.remedy() != Remedy.DELETE && (toNull || deleted)
             : action.remedy() == Remedy.REPLACE && deleted;
     if ((clears && orphan(change, cleared, child, fate))
         || (isNew
@@ -265,6 +278,10 @@ final class OrphanRules {
         || !tried.add(List.of(change, row))
         || (!row.tombstone() && target.violatesCheck(tx.row(row)))) {
       return false;
+    }
+    if (target.constraints().from(row.table()).stream()
+        .anyMatch(it -> !it.equals(child.reference()) && !it.of(row).equals(it.of(child.row())))) {
+      strays.add(change);
     }
     Optional<Vacancy> vacancy = fate.vacancy().filter(Vacancy::isFormer);
     if (vacancy.isPresent()) {

@@ -107,7 +107,9 @@ final class Outcomes {
         merged.add(now);
       }
     }
-    Stream.concat(sent.values().stream(), redirected.stream()).forEach(this::logLosses);
+    Stream.concat(sent.values().stream(), redirected.stream())
+        .filter(it -> !draft.isRescued(it.resolved().sent()))
+        .forEach(this::logLosses);
     conflicts.addAll(draft.entries());
     return new Decision(merged, kept, List.copyOf(derived.values()), conflicts, draft.notUndone());
   }
@@ -204,7 +206,6 @@ final class Outcomes {
       return Optional.of(entry.with(entry.losing(), Reason.EQUAL))
           .filter(it -> !earlier.isDerived() && !earlier.wanted().tombstone());
     }
-    boolean returned = earlier.isDerived() && Change.moves(earlier.former(), earlier.row());
-    return Optional.of(returned ? entry.with(entry.losing(), Reason.UNDONE) : entry);
+    return Optional.of(entry);
   }
 }

@@ -36,11 +36,14 @@ public record Resolver(int origin, long position, Predicate<MergeRule> keeps) {
    * @param losses the conflict entries, at the image's position
    */
   record Resolution(
-      Effect effect, RowImage sent, RowState key, RowImage result, List<Conflict> losses) {}
+      Effect effect, RowImage sent, RowState key, RowImage result, List<Conflict> losses) {
+    Resolution withoutLosses() {
+      return new Resolution(effect, sent, key, result, List.of());
+    }
+  }
 
   /**
-   * The CHECK constraints of a table with counters or generated columns; a CHECK's other columns
-   * form one group.
+   * The CHECK constraints of a table with counters or expressions; a CHECK's other columns form one group.
    */
   record Checks(ColumnGroups groups, Predicate<RowImage> violatedBy) {}
 

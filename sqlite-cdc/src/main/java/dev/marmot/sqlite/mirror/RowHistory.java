@@ -159,7 +159,28 @@ public final class RowHistory {
     return last.after().tombstone() && last.file() == 0;
   }
 
-  private RowEvent last(RowEvent event) {
+  /** Whether the origin's row was deleted, and is back under the same key. */
+  boolean hasReturned(RowImage key) {
+    return departure(key)
+        .filter(it -> it.kind() == RowEvent.Kind.CHANGED && it.after().tombstone())
+        .flatMap(this::successor)
+        .filter(it -> it.keyHash() == key.keyHash())
+        .isPresent();
+  }
+
+  /** The whole row that an event has deleted, if that is kept and still has its table's columns. */
+  Optional<RowImage> remains(RowEvent event) {
+    return log.remains(event).filter(it -> tx.row(it).image().shape().equals(it.shape()));
+  }
+
+  /** The deletes that the origin had not seen, and those in the earlier parts of its transaction. */
+  Stream<RowEvent> deletes(String table) {
+    return log.ofTable(table, seen).stream()
+        .filter(it -> it.kind() == RowEvent.Kind.CHANGED && leaves(it) && it.after().tombstone())
+        .map(this::fitted);
+  }
+
+  RowEvent last(RowEvent event) {
     return last(event, hash -> log.ofKey(hash, event.position() - 1));
   }
 
@@ -281,12 +302,14 @@ public final class RowHistory {
       Optional<RowEvent> delete = draft.departure(change).filter(it -> !row.tombstone());
       if (delete.isPresent()) {
         RowImage grave = grave(last(delete.get()));
-        arrive.add(() -> addChange(change, grave, row, draft));
+        arrive.add(() -> addChange(change, grave, row));
       } else if (Change.moves(former, row) && fit.formerly(row).isPresent()) {
-        addChange(change, former, transit(former), draft);
-        arrive.add(() -> addChange(change, transit(former), row, draft));
+        addChange(change, former, transit(former));
+        arrive.add(() -> addChange(change, transit(former), row));
+      } else if (row.tombstone() && !change.isDerived() && mayReturn(former)) {
+        log.addDelete(event(changes.file(), RowEvent.Kind.CHANGED, former, row), former.content());
       } else if (matters(former, row)) {
-        addChange(change, former, row, draft);
+        addChange(change, former, row);
       }
     }
     arrive.forEach(Runnable::run);
@@ -296,10 +319,15 @@ public final class RowHistory {
     fit.changes().forEach(it -> addCorrection(it, draft));
   }
 
-  private void addChange(Change change, RowImage before, RowImage after, Draft draft) {
-    RowEvent.Kind kind =
-        draft.passesChildren(change) ? RowEvent.Kind.REPLACED : RowEvent.Kind.CHANGED;
-    add(change.isDerived() ? 0 : changes.file(), kind, before, after);
+  /** Whether a concurrent child can undo the delete of this row. */
+  private boolean mayReturn(RowImage row) {
+    return !row.tombstone()
+        && row.values().size() == row.shape().columns().size()
+        && constraints.to(row.table()).stream().anyMatch(Reference::restricts);
+  }
+
+  private void addChange(Change change, RowImage before, RowImage after) {
+    add(change.isDerived() ? 0 : changes.file(), RowEvent.Kind.CHANGED, before, after);
   }
 
   private void addCorrection(Change change, Draft draft) {
@@ -332,7 +360,11 @@ public final class RowHistory {
   }
 
   private void add(long file, RowEvent.Kind kind, RowImage before, RowImage after) {
-    log.add(new RowEvent(0, position, file, kind, outline(tx, before), outline(tx, after)));
+    log.add(event(file, kind, before, after));
+  }
+
+  private RowEvent event(long file, RowEvent.Kind kind, RowImage before, RowImage after) {
+    return new RowEvent(0, position, file, kind, outline(tx, before), outline(tx, after));
   }
 
   /** Without the values that no constraint ties to a key or a reference. */

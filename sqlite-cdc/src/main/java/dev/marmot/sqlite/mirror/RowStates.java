@@ -105,7 +105,7 @@ public record RowStates(
     }
     return target()
         .groups(row)
-        .filter(it -> !it.counters().isEmpty() || target().hasGeneratedColumns(row))
+        .filter(it -> !it.counters().isEmpty() || target().hasExpressions(row))
         .map(
             groups -> new Resolver.Checks(groups, merged -> target().violatesCheck(tx.row(merged))))
         .orElse(null);

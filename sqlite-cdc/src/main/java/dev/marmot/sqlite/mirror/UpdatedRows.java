@@ -21,6 +21,9 @@ record UpdatedRows(MergeTarget target, Draft draft, RowHistory history, Applying
    * undo. A change of key does not take along another row that was inserted in its row's place.
    */
   boolean outlasts(RowImage update, RowImage ordered, WriterEntry replacer, boolean changesKey) {
+    if (!ordered.tombstone() && history.hasReturned(update)) {
+      return true;
+    }
     String table = update.table();
     return ((target.overwrites(table)
                 && !meetsChangedKey(update, ordered)

@@ -96,7 +96,8 @@ public final class Vacancies {
     byValues.computeIfAbsent(key(reference, values), it -> new LinkedHashSet<>()).add(vacancy);
   }
 
-  private static List<Object> key(Reference reference, List<SqliteValue> values) {
+  /** Equal for the values that name one parent. */
+  static List<Object> key(Reference reference, List<SqliteValue> values) {
     return List.of(
         reference.parentTable(),
         reference.parentPlaces(),

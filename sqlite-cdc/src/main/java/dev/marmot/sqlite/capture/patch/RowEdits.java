@@ -184,7 +184,7 @@ public final class RowEdits {
       return row.numbered(true, row.ownership()).edited(Edit.INSERT, row.over());
     }
     if (reinserted || before.tombstone()) {
-      return reinserted ? row.edited(Edit.INSERT, over) : insert(row, history, over);
+      return reinserted ? row.edited(Edit.INSERT, over) : insert(row.inserted(true), history, over);
     }
     RowImage patch =
         row.edited(

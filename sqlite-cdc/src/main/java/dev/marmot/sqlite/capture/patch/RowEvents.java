@@ -1,5 +1,8 @@
 package dev.marmot.sqlite.capture.patch;
 
+import java.util.Optional;
+import java.util.stream.Stream;
+
 import dev.marmot.sqlite.RowEvent;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.file.codec.ChangeSetCodec;
@@ -34,6 +37,7 @@ public final class RowEvents {
   private final Query clear;
   private final Query ofKey;
   private final Query ofTable;
+  private final Query before;
 
   private final Query addInverses;
   private final Query inverses;
@@ -43,6 +47,7 @@ public final class RowEvents {
     add = new Query(connection, "INSERT INTO __marmot__event VALUES(NULL,?1,?2,?3,?4,?5,?6,?7,?8)");
     ofKey = new Query(connection, OF_KEY);
     ofTable = new Query(connection, SELECT + "WHERE " + AFTER + " AND tbl=?2 ORDER BY id");
+    before = new Query(connection, "SELECT before FROM __marmot__event WHERE id=?1");
 
     addInverses =
         new Query(connection, "INSERT INTO __marmot__event(position,file,before) VALUES(?1,?2,?3)");
@@ -102,16 +107,25 @@ public final class RowEvents {
     }
   }
 
-  public void add(RowEvent event) throws SQLException {
+  /**
+   * @param remains the whole row that the event deletes, or nothing; it is stored behind the outline
+   */
+  public void add(RowEvent event, List<RowImage> remains) throws SQLException {
     add.bind(1, event.position())
         .bind(2, event.file())
         .bind(3, event.kind().name())
         .bind(4, Sql.fold(event.before().table()))
         .bind(5, event.before().keyHash())
         .bind(6, event.after().keyHash())
-        .bind(7, ChangeSetCodec.encode(List.of(event.before())))
+        .bind(7, ChangeSetCodec.encode(Stream.concat(Stream.of(event.before()), remains.stream()).toList()))
         .bind(8, ChangeSetCodec.encode(List.of(event.after())))
         .update();
+  }
+
+  public Optional<RowImage> remains(long id) throws SQLException {
+    List<RowImage> rows = new ArrayList<>();
+    before.bind(1, id).forEach(row -> rows.addAll(ChangeSetCodec.decode(row.bytes(0))));
+    return rows.stream().skip(1).findFirst();
   }
 
   public void clear() throws SQLException {

@@ -1,5 +1,10 @@
 package dev.marmot.sqlite.capture.patch;
 
+import java.util.Map;
+
+import java.util.ArrayList;
+import dev.marmot.sqlite.file.db.Query;
+
 import dev.marmot.sqlite.ColumnGroups;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
@@ -28,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  * table. Confined to the applier thread.
  *
  * <p>The write connection ignores CHECKs, since they may call functions of the application. So a
- * row is tried in an empty copy of its table, which has the same affinities, collations and
- * generated columns.
+ * row is tried in an empty copy of its table, which has the same affinities, collations,
+ * generated columns and computed indexes.
  */
 public final class TableRules implements AutoCloseable {
   private final ColumnTies ties;
@@ -37,20 +42,27 @@ public final class TableRules implements AutoCloseable {
   private final String encoding;
   private final TrackedTable table;
   private final List<Integer> notNull;
-  private final boolean generates;
+  private final List<String> computedIndexes;
+  private final boolean computes;
   private final Set<Integer> timestamps;
+  private final Connection connection;
+  private @Nullable Map<Integer, SqliteValue> defaults;
   private @Nullable Connection copy;
   private @Nullable CastQuery insert;
   private boolean checkable;
 
   public TableRules(Connection connection, TableSchema schema, String encoding)
       throws SQLException {
+    this.connection = connection;
     ties = ColumnTies.read(connection, schema);
     declaration = ColumnTies.text(connection, schema);
     this.encoding = encoding;
     table = new TrackedTable(ties, encoding);
     List<TableText.Definition> columns = TableText.parse(declaration).columns();
-    generates = columns.size() > schema.columns().size() + schema.shape().keyColumns().size();
+    computedIndexes = computedIndexes(connection, schema);
+    computes =
+        columns.size() > schema.columns().size() + schema.shape().keyColumns().size()
+            || !computedIndexes.isEmpty();
     timestamps =
         columns.stream()
             .filter(Timestamps::tellsWhenWritten)
@@ -63,18 +75,44 @@ public final class TableRules implements AutoCloseable {
             .filter(place -> place >= 0)
             .toList();
     checkable =
-        generates
+        computes
             || !ties.checked().isEmpty()
             || SqlTokens.of(declaration).stream().anyMatch(token -> token.is("STRICT"));
+  }
+
+  /** The statements of the indexes that have an expression or a condition. */
+  private static List<String> computedIndexes(Connection connection, TableSchema schema)
+      throws SQLException {
+    List<String> found = new ArrayList<>();
+    try (Query query =
+        new Query(
+            connection,
+            "SELECT s.sql FROM pragma_index_list(?1,'main') i JOIN main.sqlite_schema s USING(name)"
+                + " WHERE s.type='index' AND (i.partial"
+                + " OR EXISTS(SELECT 1 FROM pragma_index_xinfo(i.name,'main') WHERE cid=-2))")) {
+      query.bind(1, schema.name()).forEach(row -> found.add(row.text(0)));
+    }
+    return found;
   }
 
   public ColumnGroups groups(MergePolicy policy, StoreOptions options) {
     return table.groups(policy, options);
   }
 
-  /** A generated column can refuse a mix of two valid rows. */
-  public boolean hasGeneratedColumns() {
-    return generates;
+  /** A generated column, or the expression of an index, can refuse a mix of two valid rows. */
+  public boolean hasExpressions() {
+    return computes;
+  }
+
+  /** The declared defaults that are the same for every row, by column. */
+  public Map<Integer, SqliteValue> defaults() throws SQLException {
+    if (defaults == null) {
+      try (Connection scratch = Extensions.connect(":memory:")) {
+        Statements.execute(scratch, "PRAGMA encoding='" + encoding + "'");
+        defaults = ConstantDefaults.read(connection, ties.table(), scratch);
+      }
+    }
+    return defaults;
   }
 
   /**
@@ -141,6 +179,9 @@ public final class TableRules implements AutoCloseable {
       Statements.execute(copy(), "PRAGMA foreign_keys=OFF");
       Statements.execute(copy(), "PRAGMA encoding='" + encoding + "'");
       Statements.execute(copy(), declaration);
+      for (String index : computedIndexes) {
+        Statements.execute(copy(), index);
+      }
       List<String> names =
           Stream.concat(RowReader.keyNames(ties.table()).stream(), ties.table().columns().stream())
               .toList();

@@ -119,13 +119,13 @@ final class TableCheck {
       findings.warning(
           Topic.CHOSEN_KEY,
           subject,
-          "the application chooses its keys, and other rows reference them: where two nodes insert different rows under one key, the children of both belong to the later row",
+          "the application chooses its keys, and other rows reference them: where two nodes insert different rows under one key, the later one goes to the conflict log with its children",
           "use keys that are unique across nodes, such as UUIDs, or insert on one node only"
               + KEYS);
     } else {
       findings.note(
           subject,
-          "the application chooses its keys: rows that two nodes insert under one key are one row",
+          "the application chooses its keys: of two rows that nodes insert under one key, the earlier one stays",
           "use keys that are unique across nodes, such as UUIDs" + KEYS);
     }
     if (table.keyKind() == KeyKind.DECLARED) {

@@ -49,7 +49,7 @@ public final class ConflictUnits {
   void add(LoggedConflict logged, boolean archived) {
     Conflict entry = logged.conflict();
     RowImage row = entry.losing();
-    if (entry.reason() == Conflict.Reason.DISPLACED && !row.edit().isPatch()) {
+    if (entry.isDisplaced() && !row.edit().isPatch()) {
       displacements.computeIfAbsent(row.keyHash(), key -> new TreeSet<>()).add(entry.position());
     } else if (entry.reason() == Conflict.Reason.ORPHANED
         && entry.lostColumns().isEmpty()

@@ -52,7 +52,7 @@ public final class UnitRestore {
    */
   Result run(Conflict root, Map<String, SqliteValue> values, List<Conflict> members)
       throws SQLException {
-    RowImage parent = values.isEmpty() ? winner(root.losing()) : insertWith(root.losing(), values);
+    RowImage parent = values.isEmpty() ? winner(root) : insertWith(root.losing(), values);
     succeed(root.losing(), parent);
     Set<ConflictUnits.Link> awaited = new HashSet<>();
     members.forEach(it -> awaited.addAll(units.targets(it.losing())));
@@ -74,7 +74,12 @@ public final class UnitRestore {
     return new Result(parent, restored, left.size());
   }
 
-  private RowImage winner(RowImage loser) throws SQLException {
+  private RowImage winner(Conflict root) throws SQLException {
+    RowImage loser = root.losing();
+    if (root.reason() == Conflict.Reason.INSERTED_TWICE) {
+      return stored(loser)
+          .orElseThrow(() -> new IllegalArgumentException("no row has its key now; use --set"));
+    }
     TableSchema table = LosingRows.unchangedTable(schema, loser);
     List<StoredRow> winners =
         UniqueColumns.collidersIn(connection, table, loser).stream().distinct().toList();

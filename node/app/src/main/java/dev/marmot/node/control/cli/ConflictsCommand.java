@@ -209,14 +209,14 @@ final class ConflictsCommand extends PaneCommand {
     @Option(
         names = "--under-winner",
         description =
-            "For a DISPLACED row: restore the rows that went with it, under the row that has its UNIQUE value.")
+            "For a DISPLACED or INSERTED_TWICE row: restore the rows that went with it, under the row that has its key or UNIQUE value.")
     private boolean underWinner;
 
     @Option(
         names = "--set",
         paramLabel = "COLUMN=VALUE",
         description =
-            "For a DISPLACED row: restore it with this value or NULL, and the rows that went with it. Repeatable.")
+            "For a DISPLACED or INSERTED_TWICE row: restore it with this value or NULL, and the rows that went with it. Repeatable.")
     private List<String> set = List.of();
 
     private RestoreConflict(Environment environment) {

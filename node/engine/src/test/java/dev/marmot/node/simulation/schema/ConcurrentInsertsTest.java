@@ -68,7 +68,6 @@ final class ConcurrentInsertsTest {
     Set<Rule> scripted =
         Set.of(
             Rule.USED_KEYS_ARE_SKIPPED,
-            Rule.ORPHANS_LEAVE,
             Rule.INSTALL_EVICTS,
             Rule.MOVED_ROWS_ASCEND);
     return Rule.ofKeyBlocks().stream().filter(rule -> !scripted.contains(rule));

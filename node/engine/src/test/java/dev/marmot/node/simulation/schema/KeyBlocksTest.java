@@ -482,13 +482,6 @@ final class KeyBlocksTest {
         .hasSize(3);
   }
 
-  @Test
-  void suppliedKey_withoutItsRule_givesChildrenAnotherParent() throws SQLException {
-    start(Rule.ORPHANS_LEAVE);
-    insertTwice("stopped");
-    assertThat(Shop.read(trial.file(3), OWNERS)).contains(List.of("bob", "ann"));
-  }
-
   private void insertTwice(String how) throws SQLException {
     step(1, FAMILY);
     String order =

@@ -48,7 +48,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.sqlite.BusyHandler;
 
 /**
- * Plays {@code merge-rules.txt}, which explains its words, and {@code row-rules.txt}. {@code
+ * Plays {@code merge-rules.txt}, which explains its words, and the files like it. {@code
  * -Dscript=REGEX} chooses titles.
  */
 @Tag("slow")
@@ -81,6 +81,7 @@ final class MergeScriptsTest {
     Map<String, List<String>> scripts = new LinkedHashMap<>();
     read("/merge-rules.txt", scripts);
     read("/row-rules.txt", scripts);
+    read("/claim-rules.txt", scripts);
     return scripts;
   }
 
@@ -148,12 +149,15 @@ final class MergeScriptsTest {
       return node.withKeyBlocks(
           TablePatterns.NONE, ProtocolRules.ALL.windowKeys(), OptionalInt.of(4));
     }
+    if (script.contains("tiny window")) {
+      return node.withKeyBlocks(TablePatterns.NONE, 5, OptionalInt.empty());
+    }
     return script.contains("blocks") ? node.withKeyBlocks() : node;
   }
 
   private void play(List<String> script, Set<MergeRule> leftOut, Set<Rule> ofRows)
       throws Exception {
-
+    String policy = "counter user.n" + (script.contains("cascading") ? "; cascade *" : "");
     try (MergingCluster cluster =
         new MergingCluster(
             directory,
@@ -163,7 +167,7 @@ final class MergeScriptsTest {
                 withKeys(node, script)
                     .without(ofRows)
                     .withWholeTransactions()
-                    .withMerging("counter user.n", leftOut)
+                    .withMerging(policy, leftOut)
                     .sendingAs(new FormerSender(() -> lagging.contains(node.id))))) {
 
       for (String line : script) {
@@ -191,7 +195,7 @@ final class MergeScriptsTest {
   private void play(MergingCluster cluster, String line) throws Exception {
     String[] words = line.split(" ", 3);
     switch (words[0]) {
-      case "rest", "feed", "restored", "blocks", "small" -> cluster.rest();
+      case "rest", "feed", "restored", "blocks", "small", "tiny", "cascading" -> cluster.rest();
 
       case "mirror" -> losesMirror = true;
       case "stall" -> cluster.logs.stall();
@@ -334,7 +338,7 @@ final class MergeScriptsTest {
     Conflict root =
         node.conflicts().stream()
             .map(LoggedConflict::conflict)
-            .filter(it -> it.reason() == Conflict.Reason.DISPLACED)
+            .filter(Conflict::isDisplaced)
             .findFirst()
             .orElseThrow();
     String[] words = how.split("=| refused: ", -1);

@@ -1,5 +1,9 @@
 package dev.marmot.node.simulation.schema;
 
+import java.util.Collections;
+import com.google.common.collect.HashMultimap;
+import com.google.common.collect.SetMultimap;
+
 import com.google.common.base.Throwables;
 import com.google.common.collect.Sets;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
@@ -33,6 +37,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RaceTrial implements AutoCloseable {
   private static final int LEAST_ROWS = 5;
+  private static final Set<Conflict.Reason> LOST_INSERT = Set.of(Conflict.Reason.INSERTED_TWICE, Conflict.Reason.DISPLACED);
 
   private final List<RaceTable> tables = new ArrayList<>();
 
@@ -58,6 +63,9 @@ final class RaceTrial implements AutoCloseable {
   private final Set<Version> written = new HashSet<>();
 
   private final Set<Version> replaced = new HashSet<>();
+
+  /** By row, the parents that it has had in an application's file. */
+  private final SetMultimap<String, String> parents = HashMultimap.create();
 
   /** By node and table, the ids that the file has had when its application wrote. */
   private final Map<List<Object>, Set<String>> ids = new HashMap<>();
@@ -138,6 +146,8 @@ final class RaceTrial implements AutoCloseable {
     increments.clear();
     written.clear();
     replaced.clear();
+    parents.clear();
+    before.forEach((name, row) -> parents.put(name, row.parent()));
     Arrays.fill(keys, born);
     born += 100;
     try {
@@ -243,6 +253,7 @@ final class RaceTrial implements AutoCloseable {
       Map<String, Row> after = rows(cluster.file(id));
       before.keySet().stream().filter(it -> !after.containsKey(it)).forEach(deleted::add);
       after.keySet().stream().filter(it -> !before.containsKey(it)).forEach(inserted::add);
+      after.forEach((name, row) -> parents.put(name, row.parent()));
       written.addAll(Sets.difference(versions(after), versions(before)));
       replaced.addAll(Sets.difference(versions(before), versions(after)));
       after.forEach(
@@ -329,8 +340,26 @@ final class RaceTrial implements AutoCloseable {
               "a wrong counter",
               name + " lacks " + (sum - row.counter()));
         });
+    judgeFirstClaims(after, entries);
     judgeWholeRows(versions(before), versions(after), entries);
     entries.forEach(it -> earlier.add(MergingCluster.identity(it)));
+  }
+
+  /** The children of an insert that has lost do not pass to a stranger. */
+  private void judgeFirstClaims(Map<String, Row> after, List<Conflict> entries) {
+    Set<String> lost =
+        entries.stream()
+            .filter(it -> LOST_INSERT.contains(it.reason()) && !whole.containsKey(it.losing().table()))
+            .map(it -> text(it.losing(), "born"))
+            .collect(Collectors.toSet());
+    after.forEach(
+        (name, row) ->
+            expect(
+                Collections.disjoint(parents.get(name), lost)
+                    || parents.containsEntry(name, row.parent())
+                    || row.text().matches("[^,]*,(NULL|'1'),.*"), // cleared, or the default
+                "a child has passed to another parent",
+                name));
   }
 
   /** Where the last writer wins, no row is a mix of two writes, and the loser is logged. */

@@ -122,7 +122,7 @@ record ConflictsHandler(SqliteReplicaStore store, int self, Supplier<Optional<St
             .present(conflict.losing())
             .ifPresent(row -> entry.addAllPresent(new ColumnText(charset).values(row)));
       }
-      if (request.getDependents() && conflict.reason() == Conflict.Reason.DISPLACED) {
+      if (request.getDependents() && conflict.isDisplaced()) {
         entry.setDependents(units.get().dependents(conflict));
       }
     }
@@ -227,9 +227,9 @@ record ConflictsHandler(SqliteReplicaStore store, int self, Supplier<Optional<St
       throw new IllegalArgumentException(
           "a version describes one row; omit it with underWinner or set");
     }
-    if (conflict.reason() != Conflict.Reason.DISPLACED) {
+    if (!conflict.isDisplaced()) {
       throw new IllegalArgumentException(
-          "--under-winner and --set need a DISPLACED entry; see `marmot conflicts --reason DISPLACED`");
+          "--under-winner and --set need a DISPLACED or INSERTED_TWICE entry; see `marmot conflicts`");
     }
     Restored<UnitRestore.Result> restored =
         store.kept().restore(self).unit(conflict, values(request.getSet()));
