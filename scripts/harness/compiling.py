@@ -17,6 +17,6 @@ def compiled(source, target, *options, needs="gcc"):
     if compiler() is None:
         raise RuntimeError(f"there is no C compiler; install it: apt-get install {needs}")
     path = os.path.join(os.path.dirname(os.path.abspath(__file__)), source)
-    if subprocess.run([compiler(), "-O2", "-o", target, path, *options], check=False).returncode:
+    if subprocess.run([compiler(), "-std=c23", "-O2", "-o", target, path, *options], check=False).returncode:
         raise RuntimeError(f"{path} does not compile, see above; it needs: apt-get install {needs}")
     return target

@@ -26,8 +26,7 @@ def _run(task, module, tests, chosen):
     The options are system properties of the tests.
     """
     if shutil.which("mvn") is None:
-        print(f"cannot {task}: mvn is not there; install it: apt-get install maven openjdk-17-jdk-headless",
-              file=sys.stderr)
+        print(f"cannot {task}: mvn is not there; install Maven 3.10 and JDK 25", file=sys.stderr)
         sys.exit(2)
     os.chdir(os.path.dirname(SCRIPTS))
     os.execvp("mvn", [

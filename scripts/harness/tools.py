@@ -21,7 +21,7 @@ def output(*words, **options):
 
 def installed(*packages):
     """The folder with the programs of these packages of Python, and a `python` that has them; kept for the next run."""
-    name = hashlib.sha256(" ".join(packages).encode()).hexdigest()[:12]
+    name = hashlib.sha256(" ".join((sys.version, *packages)).encode()).hexdigest()[:12]
     folder = os.path.join(tempfile.gettempdir(), f"marmot-tools-{os.getuid()}-{name}")
     if not os.path.exists(os.path.join(folder, "complete")):
         output(sys.executable, "-m", "venv", folder)

@@ -1,13 +1,13 @@
 """Finds or installs the packages that a check needs."""
 import functools
 import os
+import re
 import shutil
 import subprocess
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Sequence
 
-from .. import pins
 from ..tools import conda_program, installed, output
 
 
@@ -29,10 +29,11 @@ def program(command: str, package: str = "") -> Debian:
 
 @dataclass(frozen=True)
 class Pip:
-    """A virtual environment, which the check finds again by the same pins, or else through PYTHONPATH."""
+    """A virtual environment, which the check finds again by the same pins, or else through PYTHONPATH or PATH."""
 
     pins: tuple[str, ...]
     importable: bool = False
+    on_path: bool = False
 
     @property
     def name(self) -> str:
@@ -40,18 +41,31 @@ class Pip:
 
 
 @dataclass(frozen=True)
-class Java25:
-    """The system's Java 25, or else conda-forge's. A check finds its `java` in the variable JAVA_25."""
+class Toolchain:
+    """A toolchain that the machine must have on its PATH, since Debian's is too old.
 
-    name: str = pins.JAVA_25
-    system: Path = Path("/usr/lib/jvm")
+    The first number that the shell command `probe` prints is its version.
+    """
 
-    def java(self) -> str:
-        """The path of the program."""
-        for release in sorted(self.system.glob("*/release")):
-            if 'JAVA_VERSION="25' in release.read_text(encoding="utf-8"):
-                return str(release.with_name("bin") / "java")
-        return conda_program(self.name, "lib/jvm/bin/java")
+    title: str
+    oldest: str
+    probe: str
+
+    @property
+    def name(self) -> str:
+        return f"{self.title} {self.oldest}"
+
+    def require(self) -> None:
+        """Raises an error that says what to install, unless this version or a newer one is there."""
+        done = subprocess.run(self.probe, shell=True, capture_output=True, text=True, check=False)
+        found = None if done.returncode else re.search(r"\d+(\.\d+)*", done.stdout)
+        if not found or _numbers(found[0]) < _numbers(self.oldest):
+            raise RuntimeError(f"{self.name} or newer is needed, and `{self.probe}` "
+                               f"{f'reports {found[0]}' if found else 'fails'}: install it and put it on the PATH")
+
+
+def _numbers(version: str) -> list[int]:
+    return [int(number) for number in version.split(".")]
 
 
 @dataclass(frozen=True)
@@ -62,21 +76,24 @@ class Conda:
     name: str
 
 
-Package = Debian | Pip | Java25 | Conda
+Package = Debian | Pip | Toolchain | Conda
 
 
 def install(packages: Sequence[Package]) -> dict[str, str]:
     """Installs those that are missing, and returns the environment for the check."""
+    for package in packages:
+        if isinstance(package, Toolchain):
+            package.require()
     if missing := [package.name for package in packages if isinstance(package, Debian) and package.missing()]:
         _apt_install(missing)
     environment = dict(os.environ)
     for package in packages:
         if isinstance(package, Pip):
             home = Path(installed(*package.pins)).parent
+            if package.on_path:
+                environment["PATH"] = f"{home / 'bin'}{os.pathsep}{environment['PATH']}"
             if package.importable:
                 environment["PYTHONPATH"] = os.pathsep.join(map(str, home.glob("lib/*/site-packages")))
-        elif isinstance(package, Java25):
-            environment["JAVA_25"] = package.java()
         elif isinstance(package, Conda) and not shutil.which(package.command):
             environment["PATH"] += os.pathsep + os.path.dirname(conda_program(package.name, f"bin/{package.command}"))
     return environment

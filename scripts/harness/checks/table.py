@@ -3,26 +3,29 @@
 A row lists the packages that the check always needs. An application or tool that an argument selects is installed
 by the check itself. Both take their versions from pins.py.
 """
-from typing import Union
-
 from .. import pins
-from .packages import Conda, Debian, Java25, Pip, program
+from .packages import Conda, Debian, Package, Pip, Toolchain, program
 from .runner import CAMPAIGNS, CI, EXTENDED, LINT, SKIP_CODE, Check, Run
 
-BUILD = [program("javac", "openjdk-17-jdk-headless"), program("mvn", "maven")]
-CLUSTER = [*BUILD, program("sqlite3"), program("cc", "build-essential"), program("git"), program("curl")]
+BUILD = [Toolchain("JDK", "25", "javac --version"), Toolchain("Maven", "3.10", "mvn -B -q --version")]
+GO = Toolchain("Go", "1.27", "go version")
+NODE = Toolchain("Node.js", "26", "node --version")
+CLUSTER: list[Package] = [*BUILD, Toolchain("GCC", "16", "cc -dumpversion"), *map(program, ("sqlite3", "git", "curl"))]
 VENV = Debian("python3-venv", "python3 -c 'import ensurepip'")
+# For applications with Debian's SQLite, and on machines that see only the system's files.
+DEBIAN_PYTHON = Debian("python3", "test -x /usr/bin/python3")
+LINTERS: list[Package] = [VENV, Pip(pins.LINTERS, on_path=True)]
 IP = program("ip", "iproute2")
 PROMTOOL = program("promtool", "prometheus")
 DPKG_DEV = program("dpkg-shlibdeps", "dpkg-dev")
 BROWSER = [program("chromium"), program("chromedriver", "chromium-driver")]
 SQLITE_HEADERS = Debian("libsqlite3-dev", "echo '#include <sqlite3.h>' | cc -E -")
-TOOLCHAINS = [VENV, program("npm"), program("go", "golang-go"), program("make"), program("g++")]
+TOOLCHAINS: list[Package] = [VENV, NODE, GO, program("make"), Toolchain("G++", "16", "g++ -dumpversion")]
 RAILS = [Debian("ruby-activerecord", "ruby -r active_record -e ''"), Debian("ruby-sqlite3", "ruby -r sqlite3 -e ''")]
 MEDIAWIKI = [Debian("mediawiki", "test -d /usr/share/mediawiki"), Debian("php-sqlite3", "php -m | grep -q pdo_sqlite")]
 DOKUWIKI = [Debian("nginx", "test -x /usr/sbin/nginx"), Debian("php-fpm", "ls /usr/sbin/php-fpm*"),
             Debian("dokuwiki", "test -d /usr/share/dokuwiki")]
-SQLCIPHER: list[Union[Debian, Pip]] = [program("sqlcipher"), VENV, Pip(pins.SQLCIPHER, importable=True)]
+SQLCIPHER: list[Debian | Pip] = [program("sqlcipher"), VENV, Pip(pins.SQLCIPHER, importable=True)]
 
 SHORT_CAMPAIGNS = ",".join(f"{name}Campaign" for name in (
     "Verify", "Operations", "FirstStart", "Page", "Schema", "ChecksumMismatch", "Exec"))
@@ -44,11 +47,11 @@ CHECKS = (
           "grep -rlIZ '^#!.*sh$' .ci scripts | xargs -0 shellcheck", [program("shellcheck")],
           [Run(LINT, 5)]),
     Check("code", "pylint, mypy and ESLint on new Python and JavaScript files",
-          harness("linting"), [program("pylint"), program("mypy"), program("npm")],
+          harness("linting"), [*LINTERS, NODE],
           [Run(LINT, 40)]),
     Check("python", "pylint on the Python scripts and their package as a whole",
           "grep -rlIZ '^#!.*python3$' scripts | xargs -0 pylint --jobs=2 --rcfile=config/pylintrc scripts/harness",
-          [program("pylint")],
+          LINTERS,
           [Run(LINT, 25)]),
     Check("java", "the formatter, Checkstyle, Error Prone and NullAway",
           "scripts/harness/checks/lint-java.sh", BUILD,
@@ -67,7 +70,7 @@ CHECKS = (
           "mvn -B verify", BUILD,
           [Run(CI, 200)]),
     Check("tests", 'the Java tests with the tag "ci", which take longer or need other programs',
-          "mvn -B verify -Pci", [*CLUSTER, *SQLCIPHER, program("rclone"), program("setfacl", "acl")],
+          "mvn -B verify -Pci", [*CLUSTER, *SQLCIPHER, DEBIAN_PYTHON, program("rclone"), program("setfacl", "acl")],
           [Run(CI, 680)]),
     Check("slow", 'the Java tests with the tag "slow"',
           "mvn -B test -Pslow", [*CLUSTER, *SQLCIPHER],
@@ -76,10 +79,6 @@ CHECKS = (
     Check("mutations", "the slow tests that leave out a rule of merging, schema changes, keys or terms",
           f"mvn -B package -pl node/engine -am '-Dtest={MUTATIONS}'", BUILD,
           [Run(CI, 240)]),
-    Check("java25", "the probing of SQLite's locks on the newest Java, which restricts native calls",
-          'mvn -B package -pl node/engine -am "-Djvm=$JAVA_25" -Dtest=ReadLocksTest,OpenTransactionsTest,WalTrimTest',
-          [*CLUSTER, Java25()],
-          [Run(CI, 20)]),
     Check("processes", "the Java campaigns: real nodes with kills, losses, recovery and the web UI",
           "mvn -B verify -Pcampaigns", [*CLUSTER, *BROWSER],
           [Run(CI, 120, "-Dit.test=ReleasedSurfaceCampaign,PageFaultsCampaign"),
@@ -137,7 +136,7 @@ CHECKS = (
           [Run(CI, 80, "parents site"), Run(CAMPAIGNS, 1200),
            Run(CAMPAIGNS, 780, "--kills counter transfers parents django bulk"), Run(CAMPAIGNS, 3000, "restarts")]),
     Check("websites", "Django and PocketBase on three writing nodes behind HAProxy, through a migration and faults",
-          harness("websites.main"), [*CLUSTER, VENV, IP, program("haproxy"), program("go", "golang-go")],
+          harness("websites.main"), [*CLUSTER, VENV, IP, program("haproxy"), GO],
           [Run(CI, 65, "django-round-robin --seconds 3"), Run(CAMPAIGNS, 2700)]),
     Check("routing", "a commit of one row passes the shard that `shards locate` names, or none by default",
           harness("routing"), CLUSTER,
@@ -154,11 +153,11 @@ CHECKS = (
           [Run(CI, 140, "c1b63466"), Run(EXTENDED, 230, "fba1ef9d"), Run(EXTENDED, 240, "0d202c14"),
            Run(CAMPAIGNS, 150, "1ab7b357"), Run(CAMPAIGNS, 150, "3d83bddd"), Run(CAMPAIGNS, 240, "a5c660d")]),
     Check("setup", "init and join from the manual, as an ordinary user of the archive on four servers",
-          harness("setting_up"), [*CLUSTER, IP, Debian("python3", "test -x /usr/bin/python3")],
+          harness("setting_up"), [*CLUSTER, IP, DEBIAN_PYTHON],
           [Run(EXTENDED, 120, "database directory"), Run(EXTENDED, 240, "database-witness directory-witness")]),
     Check("recovery", "restore, undo and the loss of two and of all servers, from the manual; with kills and S3",
           harness("recovering.main"),
-          [*CLUSTER, IP, Debian("python3", "test -x /usr/bin/python3"), program("script", "bsdutils"),
+          [*CLUSTER, IP, DEBIAN_PYTHON, program("script", "bsdutils"),
            program("rclone")],
           [Run(CI, 250, "directory primary --seed 1"), Run(EXTENDED, 420, "--drills mistake repair move"),
            Run(CAMPAIGNS, 2400, "--kills --s3 --rounds 3")]),
@@ -175,7 +174,7 @@ CHECKS = (
           [Run(EXTENDED, 600)]),
     Check("services", "two clusters of the Debian package through a kill, an upgrade and a reboot, with real systemd",
           harness("hosting.services"),
-          [*CLUSTER, IP, Debian("python3", "test -x /usr/bin/python3"), Java25(), DPKG_DEV,
+          [*CLUSTER, IP, DEBIAN_PYTHON, DPKG_DEV,
            program("systemd-nspawn", "systemd-container")],
           [Run(EXTENDED, 520)]),
     Check("streams", "the proxy holds 10,000 idle streams in the default heap, and refuses more",
@@ -196,7 +195,7 @@ CHECKS = (
            Pip(pins.FEED_CLIENTS)],
           [Run(EXTENDED, 240)]),
     Check("nats", "an old and a current NATS get every event through full, shared and failing streams",
-          harness("feeding.nats_delivery"), [*CLUSTER, program("go", "golang-go")],
+          harness("feeding.nats_delivery"), [*CLUSTER, GO],
           [Run(CI, 55, "--old-only full shared oversized"), Run(EXTENDED, 200)]),
     Check("prometheus", "the manual's scrape configuration and the alerts, on a cluster from init and join",
           harness("alerting"), [*CLUSTER, program("prometheus")],

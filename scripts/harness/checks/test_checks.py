@@ -11,7 +11,7 @@ PRELUDE = """
 import os, sys
 from harness.checks import runner
 from harness.checks.main import main
-from harness.checks.packages import program
+from harness.checks.packages import Toolchain, program
 from harness.checks.runner import CAMPAIGNS, CI, LINT, Check, Run
 def row(name, command, tier=CI, packages=()):
     return Check(name, "", command, packages, [Run(tier, 0)])
@@ -67,6 +67,12 @@ class CommandLine(unittest.TestCase):
         rows = "row('a', 'true', packages=[program('sh'), program('no-such-program', 'its-package')])"
         for argument in ("a", "--tier=ci"):
             self.expect(check(rows, argument, setup="os.geteuid = lambda: 1000"), 1, "apt-get install its-package\n")
+
+    def test_old_or_missing_toolchain_is_named(self):
+        for probe, code, text in (("echo Tool 3.10.3", 0, "ran"), ("echo v4", 0, "ran"), ("false", 1, "`false` fails"),
+                                  ("echo 3.9.11", 1, "Tool 3.10 or newer is needed, and `echo 3.9.11` reports 3.9.11")):
+            rows = f"row('a', 'echo ran', packages=[Toolchain('Tool', '3.10', '{probe}')])"
+            self.expect(check(rows, "a"), code, text)
 
 
 class Table(unittest.TestCase):

@@ -40,7 +40,7 @@ class Applications(Program):
         jar, classes = str(NODE / "target/marmot.jar"), f"{home}/oracle"
         folder = NODE.joinpath("engine/src/test/java", *PACKAGE.split("."))
         sources = [source for source in folder.glob("[A-Z]*.java") if not source.stem.endswith("Test")]
-        output("javac", "--release", "17", "-proc:none", "-cp", jar, "-d", classes, *map(str, sources))
+        output("javac", "--release", "25", "-proc:none", "-cp", jar, "-d", classes, *map(str, sources))
         with open(self.log, "ab") as log:
             self.process = subprocess.Popen(  # pylint: disable=consider-using-with
                 ["java", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", f"-Djava.io.tmpdir={classes}",

@@ -19,7 +19,7 @@ def _plugin(home: str) -> str:
     services = classes / "META-INF/services"
     services.mkdir(parents=True, exist_ok=True)
     (services / "dev.marmot.sqlite.ProtocolRules$Omissions").write_text(f"{PACKAGE}.PlantedBug\n", "utf-8")
-    output("javac", "--release", "17", "-proc:none", "-cp", str(NODE / "target/marmot.jar"), "-d", str(classes),
+    output("javac", "--release", "25", "-proc:none", "-cp", str(NODE / "target/marmot.jar"), "-d", str(classes),
            str(SOURCE))
     return os.path.abspath(classes)
 

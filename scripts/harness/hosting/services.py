@@ -13,12 +13,12 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any, Callable
 
-from .. import command, network
+from .. import command, network, pins
 from ..command import expect
 from ..directories.hosts import repeating
 from ..manual.session import ROOT
 from ..node import wait
-from ..tools import output
+from ..tools import conda_program, output
 from .machine import Machine
 
 UNITS = {"box": "marmot", "rows": "marmot-rows"}
@@ -85,7 +85,8 @@ def _packages(home: Path) -> list[Path]:
     runtime = tree / "opt/marmot/runtime"
     modules = re.sub(r"@.*", "", output(runtime / "bin/java", "--list-modules")).split()
     shutil.rmtree(runtime)
-    output(Path(os.environ["JAVA_25"]).with_name("jlink"), "--output", runtime, "--add-modules", ",".join(modules))
+    output(conda_program(pins.OTHER_JAVA, "lib/jvm/bin/jlink"), "--output", runtime,
+           "--add-modules", ",".join(modules))
     control = tree / "DEBIAN/control"
     control.write_text(re.sub(r"(?m)^Version: .*", r"\g<0>+next", control.read_text()))
     (tree / "DEBIAN/md5sums").unlink(missing_ok=True)
