@@ -30,8 +30,8 @@ STORE_SERVERS = ("moto[server]==5.2.7", "wsgidav==4.4.1", "cheroot==11.1.2")
 
 # npm
 ESLINT = "eslint@10.17.0 @eslint/js@10.0.1 globals@17.16.0"
-NODE_MIGRATION_TOOLS = "knex@3.3.0 typeorm@1.1.4 drizzle-orm@0.45.4 better-sqlite3@12.6.2"
-SEQUELIZE = "sequelize@6.37.7 sqlite3@5.1.7"
+NODE_MIGRATION_TOOLS = "knex@3.3.0 typeorm@1.1.4 drizzle-orm@0.45.4 better-sqlite3@13.2.0"
+SEQUELIZE = "sequelize@6.37.8 sqlite3@6.0.1"
 SCHEMA_READERS = "knex@3.3.0 typeorm@1.1.4 sql.js@1.17.0"
 JUPYTERHUB_PROXY = "configurable-http-proxy@5.4.0"
 

@@ -2,6 +2,7 @@
  * both files, a block to one, then a block to the other, so that whatever else the machine does
  * meets both. Prints ns per row: of the plain file by the clock and of processor time, then of the
  * other. */
+#define _POSIX_C_SOURCE 200809L
 #include <sqlite3.h>
 #include <stdint.h>
 #include <stdio.h>
