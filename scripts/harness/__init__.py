@@ -26,9 +26,13 @@ command      what every command does before and after its work
 pins         the versions of the packages that checks install
 compiling    the C programs of this package
 """
+import multiprocessing
 import sys
 
 # As in .python-version. sqlcipher3 and Chroma's onnxruntime have no build for 3.15.
 if sys.version_info < (3, 14):
     sys.exit(f"these scripts need Python 3.14 or newer, and {sys.executable} is {sys.version.split()[0]}:"
              " put a newer python3 first on the PATH")
+
+# Children inherit open sockets, closures and the current network namespace, which a fork server would not give them.
+multiprocessing.set_start_method("fork", force=True)

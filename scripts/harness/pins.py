@@ -16,6 +16,7 @@ CHROMA = ("chromadb==1.5.9",)
 SYNAPSE = ("matrix-synapse==1.167.1",)
 PREFECT = ("prefect==3.10.0",)
 CALIBRE_WEB = ("calibreweb==0.6.28",)
+# Trac imports pkg_resources, which later versions of setuptools drop.
 TRAC = ("Trac==1.6", "setuptools==80.9.0")
 HUEY = ("huey==3.6.3",)
 PSYCOPG = ("psycopg[binary]==3.3.11",)
@@ -27,6 +28,8 @@ VALIDATORS = ("schemathesis==4.32.5", "kubernetes-validate==1.37.0", "hadolint-b
               "check-jsonschema==0.40.0", *OTLP)
 FEED_CLIENTS = ("nats-py==2.17.0", "standardwebhooks==1.4.2", *OTLP)
 STORE_SERVERS = ("moto[server]==5.2.7", "wsgidav==4.4.1", "cheroot==11.1.2")
+# These need an older Python than the checks, and get Debian's.
+ON_DEBIAN_PYTHON = (TRAC, AIRFLOW, OLD_JUPYTERHUB)
 
 # npm
 ESLINT = "eslint@10.17.0 @eslint/js@10.0.1 globals@17.16.0"

@@ -7,6 +7,7 @@ import subprocess
 import sys
 import tempfile
 
+from . import pins
 from .node import SCRIPTS, wait
 from .program import Program
 
@@ -21,10 +22,11 @@ def output(*words, **options):
 
 def installed(*packages):
     """The folder with the programs of these packages of Python, and a `python` that has them; kept for the next run."""
-    name = hashlib.sha256(" ".join((sys.version, *packages)).encode()).hexdigest()[:12]
+    python = "/usr/bin/python3" if packages in pins.ON_DEBIAN_PYTHON else sys.executable
+    name = hashlib.sha256(" ".join((os.path.realpath(python), *packages)).encode()).hexdigest()[:12]
     folder = os.path.join(tempfile.gettempdir(), f"marmot-tools-{os.getuid()}-{name}")
     if not os.path.exists(os.path.join(folder, "complete")):
-        output(sys.executable, "-m", "venv", folder)
+        output(python, "-m", "venv", folder)
         output(os.path.join(folder, "bin", "pip"), "install", "--no-compile", "--disable-pip-version-check", *packages)
         os.mkdir(os.path.join(folder, "complete"))
     return os.path.join(folder, "bin")

@@ -14,6 +14,7 @@ CLUSTER: list[Package] = [*BUILD, Toolchain("GCC", "16", "cc -dumpversion"), *ma
 VENV = Debian("python3-venv", "python3 -c 'import ensurepip'")
 # For applications with Debian's SQLite, and on machines that see only the system's files.
 DEBIAN_PYTHON = Debian("python3", "test -x /usr/bin/python3")
+DEBIAN_VENV = Debian("python3-venv", "/usr/bin/python3 -c 'import ensurepip'")
 LINTERS: list[Package] = [VENV, Pip(pins.LINTERS, on_path=True)]
 IP = program("ip", "iproute2")
 PROMTOOL = program("promtool", "prometheus")
@@ -106,7 +107,7 @@ CHECKS = (
           harness("failover.main"), [*CLUSTER, *TOOLCHAINS, IP],
           [Run(CI, 35, "--app huey --failovers 4"), Run(CAMPAIGNS, 3600, "--failovers 30")]),
     Check("directory-failover", "the same for applications whose whole directory replicates",
-          harness("failover.main") + " --data-dir", [*CLUSTER, *TOOLCHAINS, IP, *MEDIAWIKI, *DOKUWIKI],
+          harness("failover.main") + " --data-dir", [*CLUSTER, *TOOLCHAINS, DEBIAN_VENV, IP, *MEDIAWIKI, *DOKUWIKI],
           [Run(CI, 35, "--app trac --failovers 2"), Run(CAMPAIGNS, 3000, "--failovers 24")]),
     Check("directory", "a cluster with --data-dir through changes of members, restarts, a full disk and large files",
           harness("failover.operations"), CLUSTER,
@@ -142,7 +143,7 @@ CHECKS = (
           harness("routing"), CLUSTER,
           [Run(CI, 10)]),
     Check("migrations", "real migration tools on a cluster whose applications write",
-          harness("migrating.main"), [*CLUSTER, *TOOLCHAINS, *RAILS],
+          harness("migrating.main"), [*CLUSTER, *TOOLCHAINS, DEBIAN_VENV, *RAILS],
           [Run(EXTENDED, 60, "django --way alone --way rolling"), Run(EXTENDED, 180, "--way one"),
            Run(CAMPAIGNS, 900), Run(CAMPAIGNS, 1800, "--history"), Run(CAMPAIGNS, 300, "--kill 20")]),
     Check("keys", "three writers keep their keys, in applications, outages and migrations",

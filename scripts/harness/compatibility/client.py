@@ -40,7 +40,7 @@ class Client:
     def json(self, method: str, path: str, body: object = None) -> Any:
         """Sends and receives JSON; None for an empty response."""
         text = self.send(method, path, None if body is None else json.dumps(body).encode(), "application/json")
-        return json.loads(text) if text else None
+        return json.loads(text or "null")
 
     def get(self, path: str) -> Any:
         """Receives JSON."""

@@ -220,7 +220,7 @@ class GiteaPushes(Recipe):
         return []
 
 
-class PythonRecipe(Recipe):
+class PythonRecipe(Recipe, abc.ABC):
     """An application from PyPI."""
 
     pinned: tuple[str, ...]
