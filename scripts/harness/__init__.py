@@ -20,6 +20,7 @@ node         the one class that starts a node, asks it, pauses and kills it
 cluster      several of them
 applications processes that write the nodes' files
 program      any process with a log: who ended it, and how
+pidfd        descriptors of processes
 marker       what a node adds to the text of a table
 power        disks that keep only what was synced
 command      what every command does before and after its work

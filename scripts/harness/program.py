@@ -6,6 +6,8 @@ import signal
 import subprocess
 from pathlib import Path
 
+from . import pidfd
+
 
 class ProgramEnded(RuntimeError):
     """A program ended by itself that must not have."""
@@ -60,7 +62,7 @@ def _fences(program):
     found = []
     for thread in Path(f"/proc/{program.process.pid}/task").glob("*"):
         with contextlib.suppress(OSError):  # it has exited
-            found += [os.pidfd_open(int(child)) for child in (thread / "children").read_text().split()
+            found += [pidfd.of(int(child)) for child in (thread / "children").read_text().split()
                       if b"FileFence" in Path(f"/proc/{child}/cmdline").read_bytes()]
     return found
 
@@ -76,7 +78,7 @@ def kill_together(programs, power=False):
         program.process.kill()
     for fence in fences if power else []:
         with contextlib.suppress(ProcessLookupError):
-            signal.pidfd_send_signal(fence, signal.SIGKILL)
+            pidfd.kill(fence)
     for program in running:
         program.stopped = program.process.wait() == -signal.SIGKILL
     for fence in fences:
