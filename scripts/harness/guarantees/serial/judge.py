@@ -4,6 +4,7 @@ Each commit names the state that it read, so the commits form a tree. The final 
 and hold every acknowledged commit. All other commits were rolled back.
 """
 from collections import Counter
+from contextlib import closing
 from dataclasses import dataclass, field
 from typing import Iterator, NamedTuple
 
@@ -65,7 +66,8 @@ def all_of(evidence: Evidence) -> list[Anomaly]:
 
 
 def _first_state() -> State:
-    return workload.read_state(workload.plain_database())
+    with closing(workload.plain_database()) as db:
+        return workload.read_state(db)
 
 
 def _lost(evidence: Evidence) -> Iterator[Anomaly]:
@@ -109,10 +111,11 @@ def _real_time(evidence: Evidence) -> Iterator[Anomaly]:
 
 def _replay(evidence: Evidence) -> Iterator[Anomaly]:
     """Every file equals a plain database that ran the ledger's transactions, so each is whole or absent."""
-    db = workload.plain_database()
-    for uid, key in evidence.order().items():
-        workload.write(db, uid, key)
-    for table, expected in workload.contents(db).items():
+    with closing(workload.plain_database()) as db:
+        for uid, key in evidence.order().items():
+            workload.write(db, uid, key)
+        replayed = workload.contents(db)
+    for table, expected in replayed.items():
         for node, file in evidence.files.items():
             if file[table] != expected:
                 odd = [row[:3] for row in set(file[table]) ^ set(expected)]

@@ -1,5 +1,6 @@
 """The judge finds each kind of anomaly in a short history, and none in a correct one."""
 import unittest
+from contextlib import closing
 
 from . import judge, workload
 from .workload import State
@@ -7,12 +8,13 @@ from .workload import State
 
 def serve(node, uids, start=()):
     """The commits of a server that had run `start`, and its rows afterwards. The last digit of a name is its time."""
-    db, commits = workload.plain_database(), []
-    for uid in (*start, *uids):
-        before = workload.read_state(db)
-        workload.write(db, uid)
-        commits.append(judge.Commit(uid, node, before, workload.read_state(db).digest, float(uid[-1])))
-    return commits[len(start):], workload.contents(db)
+    commits = []
+    with closing(workload.plain_database()) as db:
+        for uid in (*start, *uids):
+            before = workload.read_state(db)
+            workload.write(db, uid)
+            commits.append(judge.Commit(uid, node, before, workload.read_state(db).digest, float(uid[-1])))
+        return commits[len(start):], workload.contents(db)
 
 
 class Failover(unittest.TestCase):
