@@ -1,6 +1,7 @@
 """The site that `wagtail start` generates, through the forms of its admin interface."""
 import re
 from pathlib import Path
+from typing import Any, Iterator
 
 from .. import pins
 from ..tools import installed
@@ -44,11 +45,11 @@ class Wagtail(Supervisable):
             self.environment["DJANGO_SUPERUSER_PASSWORD"] = PASSWORD
             self.call(*self.manage("createsuperuser", "--noinput", "--username=ann", "--email=ann@example.org"))
         admin = self.login()
-        home = _page_id(admin, "home")
+        home = page_id(admin, "Home")
         for animal in ("marmot", "beaver", "otter"):
             _submit(admin, f"/admin/pages/add/home/homepage/{home}/",
                     {"title": f"The {animal} {batch}", "slug": f"{animal}-{batch}", "action-publish": "yes"})
-        marmot, beaver, otter = (_page_id(admin, f"{animal}-{batch}") for animal in ("marmot", "beaver", "otter"))
+        marmot, beaver, otter = (page_id(admin, f"The {animal} {batch}") for animal in ("marmot", "beaver", "otter"))
         _submit(admin, f"/admin/pages/{beaver}/edit/",
                 {"title": f"The marmot's neighbour {batch}", "slug": f"neighbour-{batch}", "action-publish": "yes"})
         _submit(admin, f"/admin/pages/{otter}/delete/", {})
@@ -58,8 +59,8 @@ class Wagtail(Supervisable):
         admin, visitor = self.login(), Client(self.port)
         hits, moved = visitor.send("GET", "/search/?query=marmot"), visitor.send("GET", "/beaver-0/")
         return {
-            "pages": [(Key("page", page["id"]), page["title"], page["meta"]["status"]["status"],
-                       page["meta"]["children"]["count"]) for page in admin.get("/admin/api/main/pages/")["items"]],
+            "pages": [(Key("page", page["id"]), page["title"], page["meta"]["status"], children)
+                      for page, children in _pages(admin)],
             "search": sorted(re.findall(r'<h4><a href="([^"]*)">([^<]*)', hits)),
             "redirect of the old slug": re.findall(r"<title>\s*(.*?)\s*</title>", moved, re.DOTALL)[:1]}
 
@@ -80,5 +81,14 @@ def _submit(admin: Client, path: str, fields: dict[str, str]) -> None:
     admin.submit(path, fields | {"csrfmiddlewaretoken": admin.cookie("csrftoken")})
 
 
-def _page_id(admin: Client, slug: str) -> int:
-    return int(admin.get(f"/admin/api/main/pages/?slug={slug}")["items"][0]["id"])
+def _pages(admin: Client, top: int = 1) -> Iterator[tuple[dict[str, Any], int]]:
+    """A page and those below it, each with its number of children. Page 1 is the root."""
+    explored = admin.get(f"/admin/api/explorer/{top}/")
+    yield explored["page"], explored["children"]["count"]
+    for child in explored["children"]["items"]:
+        yield from _pages(admin, child["id"])
+
+
+def page_id(admin: Client, title: str) -> int:
+    """The id of the page with this title."""
+    return int({page["title"]: page["id"] for page, _ in _pages(admin)}[title])

@@ -9,7 +9,7 @@ from ..compatibility.client import Client, Refused
 from ..compatibility.driver import PASSWORD, Supervisable
 from ..compatibility.gitea import Gitea
 from ..compatibility.jupyterhub import JupyterHub
-from ..compatibility.wagtail import Wagtail
+from ..compatibility.wagtail import Wagtail, page_id
 from ..tools import installed
 from . import judge
 from .judge import Write
@@ -70,7 +70,7 @@ class Pages(Workload):
             session, token = browser.cookie("sessionid"), browser.cookie("csrftoken")
             self.headers[user] = {"Cookie": f"sessionid={session}; csrftoken={token}", "X-CSRFToken": token,
                                   "Content-Type": "application/x-www-form-urlencoded"}
-            self.home = browser.get("/admin/api/main/pages/?slug=home")["items"][0]["id"]
+            self.home = page_id(browser, "Home")
         with open(copy.site.shared / "mysite/mysite/settings/local.py", "a", encoding="utf-8") as settings:
             settings.write(ATOMIC_REQUESTS)
 
