@@ -22,6 +22,7 @@ import java.util.NavigableSet;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -96,6 +97,14 @@ final class RaftAssembly {
       watch.shutdownNow();
       probe.shutdownNow();
       changes.shutdownNow();
+      try {
+        // It may be storing a floor, and the directory is about to be released.
+        if (!worker.awaitTermination(10, TimeUnit.SECONDS)) {
+          log.atWarn().log("raft's worker has not ended");
+        }
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
     }
   }
 
