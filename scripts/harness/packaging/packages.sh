@@ -59,7 +59,7 @@ python3 -B "$checks/contents.py" /opt/marmot "$(dpkg-deb -f "$deb" Depends)"
 bare=(env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME="$work")
 clean() { "${bare[@]}" "$@"; }
 clean marmot --version
-find /opt/marmot/lib \( -name '*.jsa' -o -name '*.aot' \) -size +0 | grep -c . >/dev/null || fail "there is no archive for faster starts"
+find /opt/marmot/lib -name '*.aot' -size +0 | grep -c . >/dev/null || fail "there is no archive for faster starts"
 systemd-analyze verify --man=no /lib/systemd/system/marmot.service
 systemd-analyze security --offline=yes --threshold=30 /lib/systemd/system/marmot.service | tail -1
 

@@ -247,7 +247,7 @@ final class FileTree {
     try {
       names = isReachable(path) ? LongPaths.list(root.resolve(path)) : List.of();
     } catch (NoSuchFileException | NotDirectoryException e) {
-      return List.of();
+      return new ArrayList<>();
     }
     List<String> children = new ArrayList<>();
     for (Path place : names) {

@@ -70,7 +70,7 @@ final class MemoryLogs implements OrderedLogs {
     Floor start =
         others.stream()
             .map(other -> other.floors[log])
-            .min(Comparator.comparing(Floor::index))
+            .min(Comparator.comparingLong(Floor::index))
             .orElse(Floor.NONE);
     if (committed[log] + 1 >= start.index()) {
       committed[log] = shared.logs.get(log).size() - 1L;

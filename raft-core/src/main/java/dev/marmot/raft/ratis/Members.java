@@ -129,6 +129,7 @@ final class Members {
   private record Roles(
       RaftConfiguration of, Set<NodeId> voters, Set<NodeId> listeners, Set<NodeId> witnesses) {}
 
+  @SuppressWarnings("ReferenceEquality") // equal ones can differ in who is a witness
   private Optional<Roles> roles(LogId log) {
     RaftConfiguration now = configuration(log).orElse(null);
     if (now == null) {

@@ -29,7 +29,7 @@ public final class Placement {
    */
   public static List<Move> moves(Map<LogId, NodeId> leaders, Set<NodeId> live, Set<LogId> fixed) {
     if (live.isEmpty()) {
-      return List.of();
+      return new ArrayList<>();
     }
     Map<NodeId, NavigableSet<LogId>> led = new TreeMap<>();
     Map<NodeId, Integer> stay = new TreeMap<>();

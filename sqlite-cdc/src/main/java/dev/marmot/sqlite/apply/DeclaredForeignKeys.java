@@ -82,7 +82,7 @@ final class DeclaredForeignKeys implements AutoCloseable {
   /** A foreign key with a generated or missing column is left alone. */
   private void add(TableSchema child, TableSchema parent, ForeignKey declared) {
     List<Column> columns = new ArrayList<>(declared.columns());
-    columns.sort(Comparator.comparing(column -> place(parent, column.to())));
+    columns.sort(Comparator.comparingInt(column -> place(parent, column.to())));
     List<Integer> from = columns.stream().map(column -> place(child, column.from())).toList();
     List<Integer> to = columns.stream().map(column -> place(parent, column.to())).toList();
     if (!from.contains(-1) && !to.contains(-1)) {

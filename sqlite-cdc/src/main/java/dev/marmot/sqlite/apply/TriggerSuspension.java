@@ -203,7 +203,7 @@ public final class TriggerSuspension {
     if (some.isEmpty()) {
       return;
     }
-    some.sort(Comparator.comparing(Trigger::place));
+    some.sort(Comparator.comparingLong(Trigger::place));
     Statements.execute(connection, "PRAGMA writable_schema=ON");
     try {
       for (Trigger trigger : some) {

@@ -180,7 +180,7 @@ public final class CommitWatch implements AutoCloseable {
     boolean concerns = false;
     for (WatchEvent<?> event : key.pollEvents()) {
       concerns |=
-          event.kind() == StandardWatchEventKinds.OVERFLOW || names.contains(event.context());
+          event.kind().equals(StandardWatchEventKinds.OVERFLOW) || names.contains(event.context());
     }
     key.reset();
     return concerns;

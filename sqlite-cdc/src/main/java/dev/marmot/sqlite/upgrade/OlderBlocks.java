@@ -25,8 +25,11 @@ final class OlderBlocks {
 
   /** Does nothing to a file of this release. In a write transaction. */
   static void rewrite(Connection connection) throws SQLException {
-    String older = "SELECT count(*) FROM main.sqlite_schema WHERE tbl_name='%s' AND %s";
-    if (Statements.number(connection, older.formatted(BlockTable.NAME, OLDER_TRIGGERS)) == 0) {
+    if (Statements.number(
+            connection,
+            "SELECT count(*) FROM main.sqlite_schema WHERE tbl_name='%s' AND %s"
+                .formatted(BlockTable.NAME, OLDER_TRIGGERS))
+        == 0) {
       return;
     }
     Collection<TableSchema> tables = new SchemaReader().read(connection).tables().values();

@@ -38,7 +38,7 @@ final class RandomStatement {
       all.add(write());
     }
     all.add(dice.pick("COMMIT", "COMMIT", "COMMIT", "ROLLBACK"));
-    return all;
+    return List.copyOf(all);
   }
 
   private String rare() {

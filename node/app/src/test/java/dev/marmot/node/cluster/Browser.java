@@ -27,7 +27,6 @@ final class Browser implements AutoCloseable {
   static final Duration SOON = Duration.ofSeconds(60);
 
   private static final Path PICTURES = Path.of("target", "screenshots");
-  private static final String AXE = "/META-INF/resources/webjars/axe-core/%s/axe.min.js";
 
   private final ChromeDriver driver;
 
@@ -157,7 +156,9 @@ final class Browser implements AutoCloseable {
 
   /** What keeps people with a keyboard or a screen reader from using it. */
   List<?> barriers() throws IOException {
-    String file = AXE.formatted(System.getProperty("axe.version"));
+    String file =
+        "/META-INF/resources/webjars/axe-core/%s/axe.min.js"
+            .formatted(System.getProperty("axe.version"));
     try (InputStream in = Objects.requireNonNull(Browser.class.getResourceAsStream(file), file)) {
       Object unused = driver.executeScript(new String(in.readAllBytes(), StandardCharsets.UTF_8));
     }

@@ -69,7 +69,7 @@ public final class ConfigFile {
   private Map<String, String> values(UnaryOperator<String> hint) {
     Object content = load();
     if (content == null) {
-      return Map.of();
+      return new HashMap<>();
     }
     if (!(content instanceof Map<?, ?> map)) {
       throw invalid("must have lines such as `db-path: /srv/app.db`, with a space after the colon");

@@ -2,7 +2,6 @@ package dev.marmot.node.config;
 
 import static dev.marmot.node.config.NodeOptions.flag;
 import static dev.marmot.node.config.NodeOptions.value;
-import static dev.marmot.node.config.NodeOptions.values;
 
 import dev.marmot.node.backup.store.KeepPolicy;
 import dev.marmot.node.config.NodeOptions.Option;
@@ -28,7 +27,7 @@ final class FeedSpec {
         "feed-max-age",
         "TIME",
         "Feed retention by age; default " + FeedOptions.DEFAULT_AGE.toDays() + "d.");
-    values(
+    NodeOptions.values(
         spec,
         "sink",
         "DEFINITION",

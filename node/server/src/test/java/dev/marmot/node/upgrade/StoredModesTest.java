@@ -254,8 +254,11 @@ final class StoredModesTest {
       rows.addAll(query(database, "SELECT " + sql));
     }
     for (String table : query(database, LAST_WRITER_TABLES)) {
-      String sql = "SELECT '%1$s '||id||' '||quote(name)||' '||note||' '||size FROM %1$s";
-      rows.addAll(query(database, sql.formatted(table)));
+      rows.addAll(
+          query(
+              database,
+              "SELECT '%1$s '||id||' '||quote(name)||' '||note||' '||size FROM %1$s"
+                  .formatted(table)));
     }
     return rows;
   }

@@ -33,7 +33,7 @@ final class LogFiles {
         segment(file).ifPresent(segments::add);
       }
     } catch (NoSuchFileException e) {
-      return List.of();
+      return new ArrayList<>();
     }
     segments.sort(Comparator.comparingLong(Segment::start));
     return segments;

@@ -188,7 +188,7 @@ final class OfflineLog {
         }
       }
     } catch (NoSuchFileException e) {
-      return List.of(); // Ratis had not begun it
+      return new ArrayList<>(); // Ratis had not begun it
     }
     segments.sort(Comparator.comparing(LogSegmentPath::getStartEnd));
     return segments;

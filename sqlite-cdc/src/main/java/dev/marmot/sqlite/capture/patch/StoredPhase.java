@@ -20,7 +20,7 @@ public final class StoredPhase {
         .orElse(MergePhase.NONE);
   }
 
-  /** See {@link MergePolicy#needsMirror}. */
+  /** See {@link MergePhase#needsMirror}. */
   public static boolean needsMirror(Connection file, StoreOptions options) throws SQLException {
     return load(file).needsMirror(Bookkeeping.load(file).writers().hasOneWriter());
   }

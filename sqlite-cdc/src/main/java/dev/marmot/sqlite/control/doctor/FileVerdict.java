@@ -83,8 +83,12 @@ public record FileVerdict(boolean singleWriter, List<String> lines) {
       }
       List<Finding> caches = about(report, Topic.CACHE);
       if (!onePrimary && !caches.isEmpty()) {
-        String text = "Possible caches, for `marmot policy add disposable TABLE`: %s.";
-        lines.add(new Line(Rank.OPTION, text.formatted(names(caches)), 0));
+        lines.add(
+            new Line(
+                Rank.OPTION,
+                "Possible caches, for `marmot policy add disposable TABLE`: %s."
+                    .formatted(names(caches)),
+                0));
       }
       lines.add(
           essential(
@@ -154,7 +158,7 @@ public record FileVerdict(boolean singleWriter, List<String> lines) {
       List<Finding> found = about(report, topic);
       lines.add(new Line(Rank.LOSS, "  " + names(found) + ": " + LOSSES.get(topic), found.size()));
     }
-    return lines;
+    return List.copyOf(lines);
   }
 
   /** Keeps the lines of the highest ranks in their order, and adds the last one. */

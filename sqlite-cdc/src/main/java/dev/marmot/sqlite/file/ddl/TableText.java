@@ -151,7 +151,7 @@ public record TableText(
     StringBuilder text = new StringBuilder(sql);
     List<Definition> all =
         Stream.concat(columns.stream(), constraints.stream())
-            .sorted(Comparator.comparing(Definition::end))
+            .sorted(Comparator.comparingInt(Definition::end))
             .toList();
     for (int i = all.size() - 1; i >= 0; i--) {
       List<Token> tokens = all.get(i).tokens();

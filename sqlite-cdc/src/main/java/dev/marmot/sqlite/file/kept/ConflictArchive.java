@@ -63,7 +63,7 @@ public final class ConflictArchive {
   /** The files, oldest first. */
   public List<Segment> segments() throws IOException, SQLException {
     if (!Files.isDirectory(directory)) {
-      return List.of();
+      return new ArrayList<>();
     }
     List<Path> files;
     try (Stream<Path> all = Files.list(directory)) {

@@ -73,7 +73,7 @@ public final class IndexCapture {
     toSend.forEach(row -> due.put(row.text(0), row.text(1)));
     due.values().removeIf(id -> !schema.changes().contains(Long.valueOf(id)));
     if (due.isEmpty() || (afterSeq >= sentUpTo && sent.entrySet().containsAll(due.entrySet()))) {
-      return List.of();
+      return new ArrayList<>();
     }
     List<SearchIndex> indexes =
         SearchIndex.all(schema).stream().filter(index -> due.containsKey(index.key())).toList();

@@ -176,7 +176,7 @@ public final class SearchIndex {
   public List<MigratedTable> sources() {
     return schema.tables().values().stream()
         .filter(source -> inputs.contains(Sql.fold(source.name())))
-        .sorted(Comparator.comparing(MigratedTable::id))
+        .sorted(Comparator.comparingLong(MigratedTable::id))
         .toList();
   }
 

@@ -282,7 +282,7 @@ public final class SchemaView implements SchemaPreview {
   @Override
   public List<String> describe(List<OrderedSchema> changes) {
     if (changes.isEmpty()) {
-      return List.of();
+      return new ArrayList<>();
     }
     KnownFile known = watch().orElseThrow().known();
     List<String> words = new ArrayList<>(known.describe(changes));

@@ -137,7 +137,7 @@ final class Dependants {
             .collect(Collectors.toSet());
     List<SchemaObject> objects = new ArrayList<>(to.objects());
     objects.removeAll(Set.copyOf(SpareIndexes.omitted(connection, to)));
-    objects.sort(Comparator.comparing(object -> ORDER.indexOf(object.kind())));
+    objects.sort(Comparator.comparingInt(object -> ORDER.indexOf(object.kind())));
     for (SchemaObject object : objects) {
       Optional<String> lacking = missingTableOf(object);
       if (lacking.isPresent()) {

@@ -35,7 +35,7 @@ record MigrationStages(
   List<SchemaChange> describe(long position, LongSupplier ids) throws SQLException {
     FileSchema schema = known.schema();
     if (SchemaSteps.between(schema, file.schema()).isEmpty()) {
-      return List.of();
+      return new ArrayList<>();
     }
     FileSchema relaxed =
         RelaxedSchema.of(file.schema(), known.ordered(), tablesWithManyRowsToSend());

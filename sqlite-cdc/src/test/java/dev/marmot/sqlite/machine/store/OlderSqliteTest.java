@@ -205,8 +205,10 @@ final class OlderSqliteTest {
     private final BufferedReader out;
 
     Worker(Path file) throws IOException {
+      // The system's Python has the system's SQLite, which is older than that of a new one.
+      String python = Files.exists(Path.of("/usr/bin/python3")) ? "/usr/bin/python3" : "python3";
       process =
-          new ProcessBuilder("python3", WORKER, file.toString()).redirectErrorStream(true).start();
+          new ProcessBuilder(python, WORKER, file.toString()).redirectErrorStream(true).start();
       in = process.outputWriter();
       out = process.inputReader();
     }

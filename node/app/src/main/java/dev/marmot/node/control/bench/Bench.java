@@ -80,7 +80,7 @@ public final class Bench {
 
   private List<Measurement> withWriters(Rig rig) throws IOException, InterruptedException {
     if (chosen(false).isEmpty()) {
-      return List.of();
+      return new ArrayList<>();
     }
     create(rig, options.nodes());
     double started =
@@ -102,7 +102,7 @@ public final class Bench {
   private List<Measurement> withPrimary(Rig rig, ProxiedCluster proxied)
       throws IOException, InterruptedException {
     if (chosen(true).isEmpty()) {
-      return List.of();
+      return new ArrayList<>();
     }
     int nodes = Math.max(options.nodes(), Failovers.FEWEST_NODES);
     create(rig, nodes);

@@ -105,7 +105,7 @@ final class HeapSizing implements AutoCloseable {
   private static boolean collectsWithin(Duration time) throws InterruptedException {
     ReferenceQueue<Object> cleared = new ReferenceQueue<>();
     Reference<Object> bait = new WeakReference<>(new Object(), cleared);
-    return cleared.remove(time.toMillis()) == bait;
+    return bait.equals(cleared.remove(time.toMillis()));
   }
 
   private static void resize(int freePercent) {

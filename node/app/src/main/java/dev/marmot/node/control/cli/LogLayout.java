@@ -27,7 +27,7 @@ public final class LogLayout extends PatternLayout {
     String trace = ThrowableProxyUtil.asString(thrown);
     // A wrapper's message often contains that of its cause.
     for (String message :
-        messages(thrown).sorted(Comparator.comparing(String::length).reversed()).toList()) {
+        messages(thrown).sorted(Comparator.comparingInt(String::length).reversed()).toList()) {
       trace = trace.replace(": " + message, ": " + Escapes.line(message));
     }
     return Escapes.lines(trace);

@@ -107,8 +107,12 @@ public final class WarmUp {
   private static void probe(Address pane) throws IOException {
     try (Socket socket = new Socket(pane.host(), pane.port())) {
       socket.setSoTimeout((int) AT_MOST.toMillis());
-      String request = "GET /readyz HTTP/1.1\r\nHost: %s\r\nConnection: close\r\n\r\n";
-      socket.getOutputStream().write(request.formatted(pane).getBytes(StandardCharsets.US_ASCII));
+      socket
+          .getOutputStream()
+          .write(
+              "GET /readyz HTTP/1.1\r\nHost: %s\r\nConnection: close\r\n\r\n"
+                  .formatted(pane)
+                  .getBytes(StandardCharsets.US_ASCII));
       var unused = socket.getInputStream().readAllBytes();
     }
   }

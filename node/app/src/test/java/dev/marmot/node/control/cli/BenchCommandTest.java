@@ -15,17 +15,18 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** What it says of reports; measuring is tried by .ci/run. */
 class BenchCommandTest {
-  private static final String REPORT =
-      """
-      {"marmot": "0.1", "nodes": 3, "measurements": [
-        {"what": "first start", "value": %s, "unit": "MILLISECONDS", "bound": 200.0},
-        {"what": "load", "value": %s, "unit": "ROWS_A_SECOND"}]}
-      """;
 
   @TempDir private Path directory;
 
   private Path report(String name, double start, double load) throws IOException {
-    return Files.writeString(directory.resolve(name), REPORT.formatted(start, load));
+    return Files.writeString(
+        directory.resolve(name),
+        """
+      {"marmot": "0.1", "nodes": 3, "measurements": [
+        {"what": "first start", "value": %s, "unit": "MILLISECONDS", "bound": 200.0},
+        {"what": "load", "value": %s, "unit": "ROWS_A_SECOND"}]}
+      """
+            .formatted(start, load));
   }
 
   private static List<String> bench(Path... reports) {

@@ -114,8 +114,12 @@ final class ConstraintRacesTest {
         run(cluster, node, "UPDATE account SET name=id WHERE name='best'; " + add, steps);
       } else if (random.nextInt(10) < 4) {
         String name = random.nextBoolean() ? "'best'" : "name";
-        String sql = "UPDATE OR IGNORE account SET name=%s, n=n+1 WHERE id=%d";
-        run(cluster, node, sql.formatted(name, 1 + random.nextInt(3)), steps);
+        run(
+            cluster,
+            node,
+            "UPDATE OR IGNORE account SET name=%s, n=n+1 WHERE id=%d"
+                .formatted(name, 1 + random.nextInt(3)),
+            steps);
         increments += Statements.number(cluster.file(node), "SELECT changes()");
       } else {
         replicate(cluster, node, random.nextBoolean(), steps);

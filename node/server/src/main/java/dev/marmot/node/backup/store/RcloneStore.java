@@ -3,6 +3,7 @@ package dev.marmot.node.backup.store;
 import dev.marmot.node.backup.store.Rclone.Exit;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -108,7 +109,7 @@ final class RcloneStore implements ObjectStore {
         throw new IOException(
             "its listing breaks off, since the server does not find a part of it; try again");
       }
-      return Map.of();
+      return new HashMap<>();
     }
     Map<String, Long> sizes = new TreeMap<>();
     exit.require()

@@ -17,7 +17,7 @@ final class OtlpPush {
     return new OtlpMeterRegistry(settings, Clock.SYSTEM) {
       private volatile boolean closing;
 
-      /** A collector that is away must not hold up the end of a node. */
+      // A collector that is away must not hold up the end of a node.
       @Override
       public void close() {
         closing = true;

@@ -101,7 +101,7 @@ final class OtlpSettings implements OtlpConfig {
       String[] parts = pair.split("=", 2);
       if (parts.length < 2 || parts[0].isBlank() || pair.matches("(?s).*%(?!\\p{XDigit}{2}).*")) {
         ignore(name, "it must be as in a=1,b=2, with commas and percent signs percent-encoded");
-        return Map.of();
+        return new HashMap<>();
       }
       pairs.put(decode(parts[0]), decode(parts[1]));
     }

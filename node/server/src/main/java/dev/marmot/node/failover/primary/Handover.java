@@ -95,7 +95,7 @@ final class Handover {
     if (term.primary() != role.self || role.lease.usable() == 0) {
       throw unavailable("node %d is not the serving primary".formatted(role.self));
     } else if (node == role.self) {
-      return List.of();
+      return new ArrayList<>();
     }
     String obstacle = candidate(node).join().getObstacle();
     if (!obstacle.isEmpty()) {

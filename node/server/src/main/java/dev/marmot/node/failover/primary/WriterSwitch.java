@@ -49,7 +49,7 @@ final class WriterSwitch {
   List<String> to(WriterChoice choice) {
     WriterTerm term = role.term();
     if (isInForce(choice, term)) {
-      return List.of();
+      return new ArrayList<>();
     } else if (term.hasPrimary() && term.primary() != role.self) {
       throw Handover.unavailable("node %d is not the primary any more".formatted(role.self));
     }

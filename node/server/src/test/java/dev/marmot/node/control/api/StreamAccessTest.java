@@ -148,10 +148,12 @@ class StreamAccessTest {
   private static InputStream send(PaneServer pane, String request, String headers)
       throws IOException {
     Socket socket = new Socket(InetAddress.getLoopbackAddress(), pane.port());
-    String head = "%s HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n%s\r\n\r\n";
     socket
         .getOutputStream()
-        .write(head.formatted(request, headers).getBytes(StandardCharsets.UTF_8));
+        .write(
+            "%s HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n%s\r\n\r\n"
+                .formatted(request, headers)
+                .getBytes(StandardCharsets.UTF_8));
     return socket.getInputStream();
   }
 }
