@@ -61,8 +61,13 @@ public record ReplicaState(
 
   /** Newest row of this file's change log that is applied; 0 when none is. */
   public long newestOwnSeq() {
+    return newestSeqOf(file);
+  }
+
+  /** The same for any file. */
+  public long newestSeqOf(long origin) {
     return last.values().stream()
-        .filter(newest -> newest.file() == file)
+        .filter(newest -> newest.file() == origin)
         .mapToLong(LastApplied::maxSeq)
         .max()
         .orElse(0);

@@ -57,6 +57,14 @@ public final class RowPatches {
     return patch.edited(new Edit(patch.edit().kind(), former), false);
   }
 
+  /** An image whose edit leaves these columns out. */
+  public static RowImage without(RowImage image, List<Integer> columns) {
+    Edit edit = image.edit();
+    List<Edit.Former> former =
+        edit.former().stream().filter(it -> !columns.contains(it.column())).toList();
+    return image.edited(new Edit(edit.kind(), former, edit.newKey()), image.over());
+  }
+
   /** A row as the image of a conflict entry, which names the columns that another version lacks. */
   public static RowImage losing(RowImage row, RowImage kept) {
     List<Edit.Former> lost =

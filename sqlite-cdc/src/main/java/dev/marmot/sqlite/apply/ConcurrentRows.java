@@ -41,11 +41,13 @@ final class ConcurrentRows {
    * @param authors the row that the migration or the snapshot has under a pending key
    * @param ordered the same, or else what the key had before this node's writes
    * @param outdated whether a stored row is going to be replaced anyway
+   * @param covered newest row of this file's change log that a snapshot has; 0 without one
    */
   private record Versions(
       Function<ReplicaRow, Optional<RowImage>> authors,
       Function<ReplicaRow, Optional<RowImage>> ordered,
-      Predicate<ReplicaRow> outdated) {}
+      Predicate<ReplicaRow> outdated,
+      long covered) {}
 
   ConcurrentRows(
       ApplyTransaction tx, WriteSide side, MigrationState migration, OrderedSchema change) {
@@ -79,7 +81,8 @@ final class ConcurrentRows {
         new Versions(
             ReplicaRow::hidden,
             row -> row.hidden().or(() -> undoing().flatMap(it -> it.ordered(row))),
-            collider -> false));
+            collider -> false,
+            0));
     rebaseRestored(tx.merging());
   }
 
@@ -95,8 +98,10 @@ final class ConcurrentRows {
    * The same before a snapshot is installed. The tables still hold old rows, which make room.
    *
    * @param snapshot finds the snapshot's version of a row
+   * @param covered newest row of this file's change log that it has
    */
-  void restoreLocal(Function<ReplicaRow, Optional<RowImage>> snapshot) throws SQLException {
+  void restoreLocal(Function<ReplicaRow, Optional<RowImage>> snapshot, long covered)
+      throws SQLException {
     for (RowImage key : pendingIn(migration.backfill()::widens)) {
       snapshot.apply(tx.row(key)).ifPresent(image -> tx.row(image).backfill());
     }
@@ -106,7 +111,8 @@ final class ConcurrentRows {
             row -> snapshot.apply(row).or(() -> Optional.of(row.image().keyOnly())),
             collider ->
                 collider.pending().isEmpty()
-                    && snapshot.apply(collider).filter(collider.image()::sameContent).isEmpty()));
+                    && snapshot.apply(collider).filter(collider.image()::sameContent).isEmpty(),
+            covered));
   }
 
   private List<RowImage> pendingIn(LongPredicate tables) throws SQLException {
@@ -134,6 +140,20 @@ final class ConcurrentRows {
   }
 
   private void restoreAll(Versions versions) throws SQLException {
+    if (undoing().isPresent()) {
+      long now = side.options().clock().millis();
+      List<LocalRow> aside =
+          new IncompletePendingRows(
+                  tx,
+                  change,
+                  versions.ordered(),
+                  versions.covered(),
+                  now,
+                  row -> store(row, versions.outdated()))
+              .complete(migration.setAside());
+      migration.setAside().clear();
+      migration.setAside().addAll(aside);
+    }
     for (LocalRow local : migration.setAside()) {
       ReplicaRow row = tx.row(local.image());
       if (migration.overridden().contains(row.image().keyHash())) {

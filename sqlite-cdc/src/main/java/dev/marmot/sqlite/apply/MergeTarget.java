@@ -55,6 +55,7 @@ public final class MergeTarget {
   private final Set<Long> vacated = new HashSet<>();
 
   private final Constraints constraints;
+  private final MissingValues missingValues;
 
   private long covered;
 
@@ -77,6 +78,7 @@ public final class MergeTarget {
     this.applied = applied;
     this.covered = applied;
     this.constraints = new Constraints(tx, in);
+    this.missingValues = new MissingValues(in);
   }
 
   public boolean keeps(MergeRule rule) {
@@ -455,6 +457,22 @@ public final class MergeTarget {
     return inserts(row, existed, () -> hasInserts(row)) || (!existed && hadOtherKey(row));
   }
 
+  /** The row of the key from which pending UPDATEs have moved this one. */
+  Optional<ReplicaRow> underFormerKey(ReplicaRow row) {
+    return formerKey(row)
+        .map(key -> tx.row(tx.under(row.image().keyOnly(), key)))
+        .filter(former -> newKey(former).filter(row.image().key()::equals).isPresent());
+  }
+
+  /**
+   * Whether the writes behind a change log row, or behind the applied ones, are known to insert.
+   */
+  boolean insertsAfter(ReplicaRow row, long seq, boolean existed) {
+    return seq <= covered
+        ? inserts(row, existed)
+        : recall(row, rows -> rows.inserts(row.image(), seq, existed)).orElse(false);
+  }
+
   private boolean hadOtherKey(ReplicaRow row) {
     return formerKey(row)
         .map(key -> tx.row(tx.under(row.image().keyOnly(), key)))
@@ -597,6 +615,10 @@ public final class MergeTarget {
 
   public Constraints constraints() {
     return constraints;
+  }
+
+  public MissingValues missingValues() {
+    return missingValues;
   }
 
   public DecisionLog decisions() {

@@ -22,13 +22,15 @@ import java.util.stream.Collectors;
  * @param filled by key hash, pending rows that have taken the migration's values
  * @param violating by key hash, the rows that the conversion has set aside
  * @param overridden key hashes of those that were only resent, and that the author has written
+ * @param incomplete pending and unseen rows that may lack a value, as they were
  */
 record MigrationState(
     Backfill backfill,
     List<LocalRow> setAside,
     Map<Long, RowImage> filled,
     Map<Long, RowImage> violating,
-    Set<Long> overridden) {
+    Set<Long> overridden,
+    List<RowImage> incomplete) {
   static MigrationState of(AppliedSchema applied) {
     FileSchema before = applied.before().schema();
     FileSchema after = applied.after().schema();
@@ -39,7 +41,8 @@ record MigrationState(
         new ArrayList<>(applied.rows().local()),
         new HashMap<>(),
         violating,
-        new HashSet<>());
+        new HashSet<>(),
+        applied.rows().incomplete());
   }
 
   /** The identities of the tables that may have gained a CHECK. */

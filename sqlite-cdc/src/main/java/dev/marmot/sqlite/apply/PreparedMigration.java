@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.apply;
 
+import dev.marmot.sqlite.file.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.file.db.SqliteReplicationException;
 import dev.marmot.sqlite.file.search.IndexFollower;
 import dev.marmot.sqlite.migration.apply.AppliedSchema;
@@ -138,7 +139,9 @@ public final class PreparedMigration implements AutoCloseable {
         DonorRows donor = new DonorRows(snapshot, side.options(), transaction)) {
       Optional<ConcurrentRows> rows = concurrentRows();
       if (rows.isPresent()) {
-        rows.get().restoreLocal(donor::find);
+        rows.get()
+            .restoreLocal(
+                donor::find, Bookkeeping.load(snapshot).newestSeqOf(transaction.state().file()));
       }
       transaction.commit();
     }

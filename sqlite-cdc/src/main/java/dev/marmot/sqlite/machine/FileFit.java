@@ -102,6 +102,9 @@ final class FileFit implements Fit.Rules {
       Change change = fit.add(new Change(local, ordered, source));
       if (target.mayCheckDifferently(row) && target.violatesCheck(row)) {
         refuse(change); // until the mirror has this node's new constraint
+      } else if (target.isAlteredHere(row)
+          && target.missingValues().isPremature(row.image(), local)) {
+        refuse(change); // or its new column
       } else if (!target.usesMirror() && row.awaitsParent()) {
         refuse(change); // a primary's rows do not say which of them are new
       }

@@ -1,6 +1,7 @@
 package dev.marmot.sqlite.mirror;
 
 import dev.marmot.sqlite.ChangeSet;
+import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
 import dev.marmot.sqlite.Decision;
 import dev.marmot.sqlite.RowImage;
@@ -10,11 +11,14 @@ import dev.marmot.sqlite.WriterEntry;
 import dev.marmot.sqlite.apply.ApplyTransaction;
 import dev.marmot.sqlite.apply.Constraints;
 import dev.marmot.sqlite.apply.MergeTarget;
+import dev.marmot.sqlite.apply.MissingValues;
 import dev.marmot.sqlite.apply.ReplicaRow;
+import dev.marmot.sqlite.mirror.IncompleteRows.Completion;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -43,6 +47,9 @@ public final class Corrections {
   private final Deque<Change> waiting = new ArrayDeque<>();
   private final Set<Change> written = new LinkedHashSet<>();
 
+  /** The rows that have got their missing values. */
+  private final Map<Change, RowImage> completed = new HashMap<>();
+
   /** Those that another row has pushed out, and those that none may push out any more. */
   private final Set<Change> pushed = new HashSet<>();
 
@@ -66,16 +73,17 @@ public final class Corrections {
 
   /** For the rows that the present transaction's schema change refuses. */
   public Decision ofSchemaChange() {
-    if (!window.isContended(changes)) {
-      return Decision.NONE;
-    }
+    List<Completion> incomplete = new IncompleteRows(tx, window, changes, history).find();
     List<RowImage> refused =
-        target.refusedBySchema(changes.origin(), this::isUnseen).stream()
-            .filter(row -> !changes.unfinished() || isUnseen(row.keyHash()))
-            .toList();
-    if (refused.isEmpty()) {
+        window.isContended(changes)
+            ? target.refusedBySchema(changes.origin(), this::isUnseen).stream()
+                .filter(row -> !changes.unfinished() || isUnseen(row.keyHash()))
+                .toList()
+            : List.of();
+    if (refused.isEmpty() && incomplete.isEmpty()) {
       return Decision.NONE;
     }
+    incomplete.forEach(this::complete);
     long start = Math.max(window.start(), target.phase().decidedSince());
     Map<Long, List<RowImage>> inverses = new EarlierValues(tx).unseenBy(changes, start);
     return ofRows(
@@ -94,6 +102,24 @@ public final class Corrections {
         });
   }
 
+  /** The row is placed with its values, or else waits in the conflict log as it was written. */
+  private void complete(Completion row) {
+    Change change = takeOut(row.ordered());
+    if (row.wanted().isEmpty()) {
+      draft.log(change, row.written(), Reason.DROPPED, changes.origin(), Optional.empty());
+      return;
+    }
+    if (!row.nulls().isEmpty()) {
+      RowImage lost = MissingValues.lostNulls(row.wanted().get(), row.nulls());
+      draft.log(change, lost, Reason.UNDONE, changes.origin(), Optional.empty());
+    }
+    if (row.keepsFill()) {
+      draft.warn(change, Reason.UNDONE);
+    }
+    completed.put(change, row.wanted().get());
+    waiting.add(change);
+  }
+
   private boolean isUnseen(long keyHash) {
     WriterEntry writer = window.lastWriter(keyHash, changes.origin(), changes.file());
     return writer != null
@@ -104,6 +130,7 @@ public final class Corrections {
   /** For ordered rows that are rejected, or violate a CHECK. */
   private Decision ofRows(List<RowImage> invalid, Versions versions) {
     invalid.stream()
+        .filter(row -> draft.fit().formerly(row).isEmpty())
         .sorted(Comparator.comparingLong(window::positionOf).thenComparingLong(RowImage::keyHash))
         .forEach(row -> waiting.add(takeOut(row)));
     while (!waiting.isEmpty()) {
@@ -136,7 +163,7 @@ public final class Corrections {
   }
 
   private void place(Change change, Versions versions) {
-    RowImage row = change.former();
+    RowImage row = completed.getOrDefault(change, change.former());
     if (!pushed.contains(change)
         && push(row, versions, it -> window.positionOf(it) > window.positionOf(row))) {
       write(change, row);
@@ -144,7 +171,7 @@ public final class Corrections {
     }
     List<RowImage> earlier = versions.before(row);
     if (earlier.stream().anyMatch(RowImage::tombstone) && isRefused(row)) {
-      removeNew(change);
+      removeNew(change, row);
       return;
     }
     List<RowImage> parts =
@@ -162,7 +189,11 @@ public final class Corrections {
     }
     RowImage next = part.orElse(row);
     if (!next.sameContent(row)) {
+      Optional<Conflict> nulls =
+          Optional.ofNullable(draft.entries(change).get(Reason.UNDONE))
+              .filter(it -> completed.containsKey(change));
       draft.log(change, RowPatches.losing(row, next), Reason.UNDONE, winner(row), Optional.empty());
+      nulls.ifPresent(it -> draft.entries(change).merge(Reason.UNDONE, it, Draft::united));
     } else if (isRefused(row)) {
       fixed.add(change);
       draft.warn(change, Reason.UNDONE);
@@ -191,8 +222,7 @@ public final class Corrections {
     return possible;
   }
 
-  private void removeNew(Change change) {
-    RowImage row = change.former();
+  private void removeNew(Change change, RowImage row) {
     Optional<RowImage> first = firstCollider(row);
     if (first.isPresent()) {
       draft.set(change, row);

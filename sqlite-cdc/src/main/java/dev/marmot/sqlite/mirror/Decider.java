@@ -53,6 +53,7 @@ public final class Decider {
   private final RowHistory history;
   private final Outcomes outcomes;
   private final UpdatedRows updatedRows;
+  private final IncompleteWrites incomplete;
   private final Map<Long, RowImage> sent = new LinkedHashMap<>();
 
   /** By the hash of the key that its row has got, the tombstone of each changed key. */
@@ -82,13 +83,20 @@ public final class Decider {
     this.history = new RowHistory(tx, window, applying);
     this.outcomes = new Outcomes(draft);
     this.updatedRows = new UpdatedRows(target, draft, history, applying);
+    this.incomplete = new IncompleteWrites(tx, applying, draft, history);
   }
 
   private int origin() {
     return applying.changes().origin();
   }
 
-  public Decision decide(List<RowImage> rows) {
+  public Decision decide(List<RowImage> written) {
+    return contended
+        ? incomplete.addTo(decideComplete(incomplete.complete(written)))
+        : decideComplete(written);
+  }
+
+  private Decision decideComplete(List<RowImage> rows) {
     rows.forEach(row -> sent.put(row.keyHash(), row));
     rows.forEach(this::pair);
     paired.addAll(formerKeys.values());
@@ -331,6 +339,7 @@ public final class Decider {
 
   /** Undoes what violates a CHECK that the origin did not know. */
   private Change checked(Change change) {
+    incomplete.refuseIfLacking(change);
     RowImage wanted = change.wanted();
     ReplicaRow row = tx.row(wanted);
     if (contended

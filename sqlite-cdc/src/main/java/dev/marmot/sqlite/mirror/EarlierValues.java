@@ -6,6 +6,7 @@ import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.apply.ApplyTransaction;
 import dev.marmot.sqlite.apply.MergeTarget;
+import dev.marmot.sqlite.apply.MissingValues.Gap;
 import dev.marmot.sqlite.apply.ReplicaRow;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -13,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.LongUnaryOperator;
 
 /**
  * The values that updates have replaced, for as long as the writer window has their positions. A
@@ -22,6 +24,11 @@ import java.util.Optional;
 public record EarlierValues(ApplyTransaction tx) {
   /** A larger value is not kept, so the history stays small beside the rows. */
   private static final int MAX_VALUE_BYTES = 1_024;
+
+  /**
+   * Stands for such a value in an inverse, where the update has set NULL. No kept value equals it.
+   */
+  private static final SqliteValue NOT_KEPT = new SqliteValue.Blob(new byte[MAX_VALUE_BYTES + 1]);
 
   private MergeTarget target() {
     return tx.merging();
@@ -63,6 +70,8 @@ public record EarlierValues(ApplyTransaction tx) {
         SqliteValue now =
             former.counter() ? patch.values().get(former.column()) : SqliteValue.Null.NULL;
         columns.add(new Edit.Former(former.column(), now, former.counter()));
+      } else if (patch.values().get(former.column()) == SqliteValue.Null.NULL) {
+        columns.add(new Edit.Former(former.column(), NOT_KEPT, false));
       }
     }
     return patch.plain().with(List.of(values)).edited(new Edit(Edit.Kind.PATCH, columns), false);
@@ -73,19 +82,53 @@ public record EarlierValues(ApplyTransaction tx) {
         && !(value instanceof SqliteValue.Blob blob && blob.bytes().length > MAX_VALUE_BYTES);
   }
 
+  /** The values that a column had before these inverses' updates, the newest first. */
+  List<SqliteValue> of(Gap gap, List<RowImage> inverses) {
+    List<SqliteValue> values = new ArrayList<>();
+    for (RowImage inverse : inverses) {
+      RowImage fitted = tx.row(inverse).image();
+      for (Edit.Former former : fitted.edit().former()) {
+        if (former.column() != gap.place()) {
+          continue;
+        }
+        if (former.value().equals(NOT_KEPT)) {
+          values.add(NOT_KEPT);
+        } else {
+          boolean wasNull = target().missingValues().gaps(inverse).contains(gap);
+          values.add(wasNull ? SqliteValue.Null.NULL : fitted.values().get(gap.place()));
+        }
+      }
+    }
+    return values;
+  }
+
+  /** Whether a NULL can return to one of those values. */
+  static boolean isKept(SqliteValue value) {
+    return value != SqliteValue.Null.NULL && isSmall(value);
+  }
+
+  /** By key hash, the inverses of all other files from a position on, the newest first. */
+  Map<Long, List<RowImage>> since(long oldest, long file) {
+    return find(oldest, file, keyHash -> oldest - 1);
+  }
+
   /**
    * By key hash, the patches that undo the updates which an origin had not seen, the newest first.
    */
   Map<Long, List<RowImage>> unseenBy(ChangeSet changes, long windowStart) {
     long oldest = Math.max(windowStart, changes.shownOfAll() + 1);
+    return find(oldest, changes.file(), changes::shownOrOthers);
+  }
+
+  private Map<Long, List<RowImage>> find(long oldest, long file, LongUnaryOperator seen) {
     Map<Long, List<RowImage>> found = new HashMap<>();
     target()
         .decisions()
         .forEachInverse(
             oldest,
-            changes.file(),
+            file,
             (inverse, position) -> {
-              if (position > changes.shownOrOthers(inverse.keyHash())) {
+              if (position > seen.applyAsLong(inverse.keyHash())) {
                 found.computeIfAbsent(inverse.keyHash(), it -> new ArrayList<>(1)).add(inverse);
               }
             });

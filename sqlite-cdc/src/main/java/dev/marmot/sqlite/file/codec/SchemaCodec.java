@@ -170,7 +170,9 @@ public final class SchemaCodec {
           ColumnDefinition.newBuilder()
               .setId(column.id())
               .setName(column.name())
-              .setFill(ValueCodec.encode(column.fill())));
+              .setFill(ValueCodec.encode(column.fill()))
+              .setUniform(column.uniform())
+              .setSeed(column.seed()));
     }
     return message.build();
   }
@@ -181,7 +183,14 @@ public final class SchemaCodec {
         table.getName(),
         table.getSql(),
         table.getColumnsList().stream()
-            .map(c -> new MigratedColumn(c.getId(), c.getName(), ValueCodec.decode(c.getFill())))
+            .map(
+                c ->
+                    new MigratedColumn(
+                        c.getId(),
+                        c.getName(),
+                        ValueCodec.decode(c.getFill()),
+                        c.getUniform(),
+                        c.getSeed()))
             .toList(),
         table.getKeyList());
   }

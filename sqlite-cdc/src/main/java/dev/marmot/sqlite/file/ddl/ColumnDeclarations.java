@@ -9,6 +9,7 @@ import dev.marmot.sqlite.schema.SqlTokens.Token;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -78,27 +79,33 @@ public record ColumnDeclarations(TableText text) {
 
   /** Whether rows that are stored without the column read its fill there. */
   public boolean defaultsToFill(MigratedColumn column) {
+    Optional<String> sql = defaultSql(column.name());
+    if (sql.isEmpty()) {
+      return column.fill() == SqliteValue.Null.NULL;
+    }
     try (ColumnFills fills = new ColumnFills()) {
-      List<Token> tokens = definition(column.name()).tokens();
-      int at =
-          IntStream.range(1, tokens.size())
-              .filter(i -> tokens.get(i).is("DEFAULT"))
-              .findFirst()
-              .orElse(-1);
-      if (at < 0) {
-        return column.fill() == SqliteValue.Null.NULL;
-      }
-      int end = at + 2;
-      while (end < tokens.size() && !endsType(tokens.get(end))) {
-        end++;
-      }
-      return fills.isDefault(
-          column.fill(),
-          String.join(" ", type(column.name())),
-          SqlTokens.text(text.sql(), tokens.subList(at + 1, end)));
+      return fills.isDefault(column.fill(), String.join(" ", type(column.name())), sql.get());
     } catch (SQLException e) {
       throw SqliteReplicationException.cannot("evaluate the default of column " + column.name(), e);
     }
+  }
+
+  /** The text behind DEFAULT; empty if there is none, or only NULL. */
+  public Optional<String> defaultSql(String column) {
+    List<Token> tokens = definition(column).tokens();
+    int at =
+        IntStream.range(1, tokens.size())
+            .filter(i -> tokens.get(i).is("DEFAULT"))
+            .findFirst()
+            .orElse(-1);
+    if (at < 0 || tokens.get(at + 1).is("NULL")) {
+      return Optional.empty();
+    }
+    int end = tokens.get(at + 1).symbol('(') ? SqlTokens.afterBrackets(tokens, at + 1) : at + 2;
+    while (end < tokens.size() && !endsType(tokens.get(end))) {
+      end++;
+    }
+    return Optional.of(SqlTokens.text(text.sql(), tokens.subList(at + 1, end)));
   }
 
   private Definition definition(String column) {

@@ -3,6 +3,7 @@ package dev.marmot.sqlite.file.ddl;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.file.db.Extensions;
 import dev.marmot.sqlite.file.db.Query;
+import dev.marmot.sqlite.file.db.SqliteError;
 import dev.marmot.sqlite.file.db.SqliteReplicationException;
 import dev.marmot.sqlite.file.db.Statements;
 import dev.marmot.sqlite.schema.Sql;
@@ -16,7 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What a column holds in rows that were written without knowing it. Confined to one thread.
+ * What a conversion gives to the rows that lack a column. Confined to one thread.
  *
  * <p>It is the constant that ALTER TABLE ADD COLUMN gives to the rows that are there; SQLite itself
  * says, in a database in memory, which defaults are constants, and what the column's type makes of
@@ -87,41 +88,69 @@ public final class ColumnFills implements AutoCloseable {
   }
 
   /**
-   * A column that is new in a table, with the fill that its author chose. Migration tools write the
-   * value for the rows that are there into no text when it is for these rows only (Django's one-off
-   * default). So where the text has no constant for them, it is the most frequent value.
+   * A column that is new in a table, with the fill that its author chose. Migration tools leave a
+   * value for the existing rows out of the table's text (Django's one-off default). So without a
+   * constant default, the fill is the most frequent value, which saves the most rows from being
+   * sent.
    *
+   * @param column with the fill of its declaration
    * @param unique a UNIQUE index uses the column, so a value that one row has alone is that row's
    *     own
    */
-  public MigratedColumn chosen(
+  public static MigratedColumn chosen(
       Connection connection, MigratedTable table, MigratedColumn column, boolean unique)
       throws SQLException {
-    boolean[] told = {true};
-    try (Query declared =
-        new Query(
-            connection,
-            "SELECT type,\"notnull\",ifnull(dflt_value,'NULL') FROM pragma_table_xinfo(?1,'main')"
-                + " WHERE name=?2")) {
-      declared
-          .bind(1, table.name())
-          .bind(2, column.name())
-          .forEach(
-              row -> {
-                Optional<SqliteValue> constant = constant(row.text(0), row.text(2));
-                boolean none = constant.equals(Optional.of(SqliteValue.Null.NULL));
-                told[0] = constant.isPresent() && !(none && row.number(1) != 0);
-              });
+    if (ColumnDeclarations.of(table).defaultsToFill(column)) {
+      return column;
     }
-    String name = Sql.quote(column.name());
     String most =
-        ("SELECT %s COLLATE BINARY FROM %s GROUP BY 1 HAVING count(*)>%d"
-                + " ORDER BY count(*) DESC, 1 LIMIT 1")
-            .formatted(name, Sql.quote(table.name()), unique ? 1 : 0);
-    SqliteValue value = told[0] ? SqliteValue.Null.NULL : first(connection, most);
-    return value == SqliteValue.Null.NULL
-        ? column
-        : new MigratedColumn(column.id(), column.name(), value);
+        """
+        SELECT %1$s COLLATE BINARY, count(*)>1 AND count(*)=(SELECT count(*) FROM %2$s) FROM %2$s
+        GROUP BY 1 HAVING count(*)>%3$d ORDER BY count(*) DESC, 1 LIMIT 1
+        """
+            .formatted(Sql.quote(column.name()), Sql.quote(table.name()), unique ? 1 : 0);
+    List<MigratedColumn> found = new ArrayList<>(1);
+    try (Query query = new Query(connection, most)) {
+      query.forEach(
+          row ->
+              found.add(
+                  new MigratedColumn(
+                      column.id(),
+                      column.name(),
+                      row.values(0, 1).getFirst(),
+                      row.number(1) != 0,
+                      column.seed())));
+    }
+    return found.stream().filter(it -> it.fill() != SqliteValue.Null.NULL).findAny().orElse(column);
+  }
+
+  /**
+   * The declared default for one row, the same on all nodes. SQLite refuses a generated column that
+   * could differ, as by a time zone or a function of the application; the result is then empty.
+   *
+   * @param row tells the row from all others of its table
+   * @param millis the time for a default that reads the clock
+   */
+  public Optional<SqliteValue> computed(
+      ColumnDeclarations table, MigratedColumn column, String row, long millis)
+      throws SQLException {
+    String sql = table.defaultSql(column.name()).orElse("NULL");
+    Statements.execute(scratch, "DROP TABLE IF EXISTS computed");
+    try {
+      Statements.execute(
+          scratch,
+          "CREATE TABLE computed(a, c %s AS (%s) STORED)"
+              .formatted(
+                  table.affinity(column.name()),
+                  ComputedDefault.forRow(sql, column.seed(), row, millis)));
+      Statements.execute(scratch, "INSERT INTO computed VALUES(1)");
+    } catch (SQLException e) {
+      if (!SqliteError.isStatementFault(e) && !SqliteError.refusesRow(e)) {
+        throw e;
+      }
+      return Optional.empty();
+    }
+    return Optional.of(first(scratch, "SELECT c FROM computed"));
   }
 
   private static SqliteValue first(Connection connection, String sql) throws SQLException {

@@ -39,8 +39,11 @@ public final class ImageFit {
    * A column that is no part of the key.
    *
    * @param fill for images that do not have it
+   * @param notNull whether the table or the common one refuses NULL
+   * @param ownNotNull whether the table itself does
    */
-  private record Target(int source, SqliteValue fill, boolean notNull) {
+  private record Target(
+      long id, int source, SqliteValue fill, boolean notNull, boolean ownNotNull) {
     SqliteValue of(RowImage image) {
       SqliteValue value = source < 0 ? fill : value(image, source);
       // Whoever wrote the row did not know that the column refuses NULL now.
@@ -76,7 +79,13 @@ public final class ImageFit {
               .column(id)
               .map(MigratedColumn::fill)
               .orElse(SqliteValue.Null.NULL);
-      targets.add(new Target(sources.getOrDefault(id, -1), fill, filled || notNull.contains(id)));
+      targets.add(
+          new Target(
+              id,
+              sources.getOrDefault(id, -1),
+              fill,
+              filled || notNull.contains(id),
+              notNull.contains(id)));
     }
     this.lost = new HashSet<>();
     sources.forEach(
@@ -217,6 +226,28 @@ public final class ImageFit {
         IntStream.range(0, targets.size())
             .mapToObj(i -> (targets.get(i).source() < 0 ? other : fitted).values().get(i))
             .toList());
+  }
+
+  /**
+   * A column in which {@link #apply} gives an image the fill.
+   *
+   * @param place among the values of the result
+   * @param wasNull whether the image has NULL there; otherwise it lacks the column
+   */
+  public record Filled(int place, long column, boolean wasNull) {}
+
+  /** Those of an image; usually none. */
+  public List<Filled> filled(RowImage image) {
+    List<Filled> found = new ArrayList<>(0);
+    boolean whole = !image.tombstone() && image.values().size() == image.shape().columns().size();
+    for (int i = 0; whole && i < targets.size(); i++) {
+      Target target = targets.get(i);
+      if (target.source() < 0
+          || (target.ownNotNull() && value(image, target.source()) == SqliteValue.Null.NULL)) {
+        found.add(new Filled(i, target.id(), target.source() >= 0));
+      }
+    }
+    return found;
   }
 
   private boolean breaksNotNull(RowImage image) {

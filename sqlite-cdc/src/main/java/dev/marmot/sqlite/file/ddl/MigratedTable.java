@@ -37,6 +37,19 @@ public record MigratedTable(
         .collect(Collectors.toSet());
   }
 
+  /** Ids of the columns that are new since an earlier version, or no longer allow NULL. */
+  public Set<Long> requiredSince(MigratedTable earlier) {
+    if (equals(earlier)) {
+      return Set.of();
+    }
+    Set<Long> now = notNull();
+    Set<Long> then = earlier.notNull();
+    return columns.stream()
+        .map(MigratedColumn::id)
+        .filter(id -> earlier.column(id).isEmpty() || (now.contains(id) && !then.contains(id)))
+        .collect(Collectors.toSet());
+  }
+
   /** The column with this id. */
   public Optional<MigratedColumn> column(long columnId) {
     return columns.stream().filter(column -> column.id() == columnId).findFirst();

@@ -110,7 +110,11 @@ final class ConflictComparison {
     return columns.equals(losing.shape().columns())
             || (present.isPresent() && LosingRows.isPartial(table.get(), entry))
         ? obstacleOfValues()
-        : Optional.of("its table has other columns than the entry; write its values with SQL");
+        : Optional.of(
+            "its table has other columns than the entry; "
+                + (entry.reason() == Reason.DROPPED && present.isEmpty()
+                    ? "run `marmot conflicts restore` with --set COLUMN=VALUE"
+                    : "write its values with SQL"));
   }
 
   private Optional<String> obstacleOfReason() {

@@ -160,7 +160,7 @@ final class LosingRows {
         .orElseThrow(
             () ->
                 new SqliteReplicationException(
-                    "cannot write the row again: table %s is gone, or has other columns now"
+                    "cannot write the row again: table %s is gone, or has other columns now; give the values of new columns with --set COLUMN=VALUE, or write the row with SQL"
                         .formatted(losing.table()),
                     null));
   }

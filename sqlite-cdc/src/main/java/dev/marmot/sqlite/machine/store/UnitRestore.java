@@ -4,6 +4,7 @@ import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.apply.UniqueColumns;
+import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.db.SqliteError;
 import dev.marmot.sqlite.file.table.RowReader;
 import dev.marmot.sqlite.file.table.RowReader.StoredRow;
@@ -21,8 +22,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Writes a displaced row's dependents back, as an application would. It replaces no row and leaves
- * no orphan. Confined to one write transaction, which the caller rolls back after an exception.
+ * Writes a removed row's dependents back, as an application would. It replaces no row and leaves no
+ * orphan. Confined to one write transaction, which the caller rolls back after an exception.
  */
 public final class UnitRestore {
   private final Connection connection;
@@ -47,7 +48,7 @@ public final class UnitRestore {
   }
 
   /**
-   * @param values for the displaced row; without any, the winner gets the dependents
+   * @param values for the removed row; without any, the winner gets the dependents
    * @throws IllegalArgumentException with the reason and a remedy
    */
   Result run(Conflict root, Map<String, SqliteValue> values, List<Conflict> members)
@@ -86,13 +87,13 @@ public final class UnitRestore {
   }
 
   private RowImage insertWith(RowImage loser, Map<String, SqliteValue> values) throws SQLException {
-    NamedRow row = new NamedRow(loser);
+    NamedRow row = new NamedRow(withNewColumns(loser));
     for (Map.Entry<String, SqliteValue> value : values.entrySet()) {
       String column = Sql.fold(value.getKey());
       if (!row.has(column)) {
         throw new IllegalArgumentException(
             "table %s has no stored column %s; name one of %s"
-                .formatted(loser.table(), value.getKey(), loser.shape().columns()));
+                .formatted(loser.table(), value.getKey(), row.row().shape().columns()));
       }
       row = row.with(List.of(column), List.of(value.getValue()));
     }
@@ -101,6 +102,42 @@ public final class UnitRestore {
           "its key is NULL or taken; unless it is restored already, set another key");
     }
     return write(row.row(), List.of());
+  }
+
+  /** Columns that its table has gained since get their defaults, as in an INSERT without them. */
+  private RowImage withNewColumns(RowImage row) throws SQLException {
+    List<String> logged = row.shape().columns();
+    TableSchema table = LosingRows.table(schema, row).orElse(null);
+    if (table == null || row.tombstone() || !table.columns().containsAll(logged)) {
+      return row;
+    }
+    List<SqliteValue> values = new ArrayList<>();
+    for (String column : table.columns()) {
+      int place = logged.indexOf(column);
+      values.add(place < 0 ? defaultOf(table, column) : row.values().get(place));
+    }
+    return new RowImage(table.shape(), row.key(), values, false, false, row.keyHash());
+  }
+
+  /** NULL if only the application can compute it. */
+  private SqliteValue defaultOf(TableSchema table, String column) throws SQLException {
+    List<String> sql = new ArrayList<>(1);
+    try (Query declared =
+        new Query(
+            connection,
+            "SELECT ifnull(dflt_value,'NULL') FROM pragma_table_xinfo(?1,'main') WHERE name=?2")) {
+      declared.bind(1, table.name()).bind(2, column).forEach(row -> sql.add(row.text(0)));
+    }
+    List<SqliteValue> value = new ArrayList<>(1);
+    try (Query query = new Query(connection, "SELECT " + sql.getFirst())) {
+      query.forEach(row -> value.addAll(row.values(0, 1)));
+    } catch (SQLException e) {
+      if (!SqliteError.isStatementFault(e)) {
+        throw e;
+      }
+      return SqliteValue.Null.NULL;
+    }
+    return value.getFirst();
   }
 
   /** False while it lacks a parent. */

@@ -17,6 +17,7 @@ import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -52,10 +53,8 @@ record DroppedRows(
     TableSchema table = writers.declared(before);
     Optional<Successor> successor =
         Successor.of(before, next).filter(found -> options.keeps(SchemaRule.ROWS_FOLLOW_THE_KEY));
-    Map<Long, List<SqliteValue>> keys = new HashMap<>(writers.pending(table));
-    unseen.forEach(key -> keys.put(writers.hash(table, key), key));
     try (RowReader reader = new RowReader(connection, table, options.maxRowBytes())) {
-      for (Map.Entry<Long, List<SqliteValue>> key : keys.entrySet()) {
+      for (Map.Entry<Long, List<SqliteValue>> key : keys(table, unseen).entrySet()) {
         StoredRow stored = reader.find(key.getValue());
         RowImage row =
             stored == null
@@ -78,6 +77,36 @@ record DroppedRows(
         }
       }
     }
+  }
+
+  /**
+   * The pending and unseen rows of a table that is going to need a value. Call before it is
+   * changed.
+   *
+   * @param unseen keys of rows that other nodes than the author wrote
+   */
+  List<RowImage> incomplete(MigratedTable before, FileSchema next, List<List<SqliteValue>> unseen)
+      throws SQLException {
+    List<RowImage> rows = new ArrayList<>();
+    if (UnseenRows.needsValues(before, next)) {
+      TableSchema table = writers.declared(before);
+      try (RowReader reader = new RowReader(connection, table, options.maxRowBytes())) {
+        for (Map.Entry<Long, List<SqliteValue>> key : keys(table, unseen).entrySet()) {
+          StoredRow stored = reader.find(key.getValue());
+          if (stored != null && stored.whole()) {
+            rows.add(stored.image(table.shape(), key.getKey()));
+          }
+        }
+      }
+    }
+    return rows;
+  }
+
+  /** The pending keys and these, by their hashes. */
+  private Map<Long, List<SqliteValue>> keys(TableSchema table, List<List<SqliteValue>> unseen) {
+    Map<Long, List<SqliteValue>> keys = new HashMap<>(writers.pending(table));
+    unseen.forEach(key -> keys.put(writers.hash(table, key), key));
+    return keys;
   }
 
   /** Keeps the documents that no other node has yet. Call before their table ends. */

@@ -11,10 +11,13 @@ import java.util.List;
  * @param all every row that the new schema refused
  * @param unseen those of them that are not pending and that the author had not seen; they are held
  * @param local rows of this node that exist nowhere else in the file now
+ * @param incomplete pending and unseen rows that may lack a value, as they were; most of them are
+ *     still in their tables
  */
-public record RemovedRows(List<RowImage> all, List<RowImage> unseen, List<LocalRow> local) {
+public record RemovedRows(
+    List<RowImage> all, List<RowImage> unseen, List<LocalRow> local, List<RowImage> incomplete) {
   RemovedRows() {
-    this(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
+    this(new ArrayList<>(), new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
   }
 
   /**

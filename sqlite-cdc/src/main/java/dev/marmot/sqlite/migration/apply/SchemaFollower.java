@@ -151,6 +151,7 @@ final class SchemaFollower {
         if (options.keeps(SchemaRule.UNSEEN_ROWS_ARE_KEPT)
             && known.numbers().getOrDefault(table.id(), 0L) != 0) {
           dropped.keepUnseen(table, next, prepared.unseen().of(table));
+          removed.incomplete().addAll(dropped.incomplete(table, next, prepared.unseen().of(table)));
         }
       }
       for (SearchIndex index : DocumentChanges.onlyIn(known.schema(), next)) {

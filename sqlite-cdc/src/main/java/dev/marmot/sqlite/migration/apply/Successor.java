@@ -17,7 +17,8 @@ import java.util.stream.Stream;
 
 /**
  * The table that took the name of a dropped one, and whose key still identifies the old rows: it
- * has all the old key columns in their types, and a default in the others. Immutable.
+ * has all the old key columns in their types, and a default in the others. No new column needs
+ * another value than its constant default. Immutable.
  */
 record Successor(MigratedTable table) {
   static Optional<Successor> of(MigratedTable dropped, FileSchema next) {
@@ -42,7 +43,10 @@ record Successor(MigratedTable table) {
             .allMatch(
                 column ->
                     dropped.column(column.name()).isPresent()
-                        || column.fill() != SqliteValue.Null.NULL);
+                        || column.fill() != SqliteValue.Null.NULL)
+        && table.columns().stream()
+            .filter(column -> dropped.column(column.name()).isEmpty())
+            .allMatch(after::defaultsToFill);
   }
 
   private static List<MigratedColumn> key(MigratedTable table) {

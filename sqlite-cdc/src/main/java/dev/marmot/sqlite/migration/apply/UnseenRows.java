@@ -6,6 +6,7 @@ import dev.marmot.sqlite.WriterEntry;
 import dev.marmot.sqlite.file.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.file.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.file.db.Query;
+import dev.marmot.sqlite.file.ddl.ColumnDeclarations;
 import dev.marmot.sqlite.file.ddl.FileSchema;
 import dev.marmot.sqlite.file.ddl.IdentifiedTables;
 import dev.marmot.sqlite.file.ddl.MigratedColumn;
@@ -27,8 +28,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Rows of others that a schema change takes away, or values of theirs, and that its author had not
- * seen. Immutable.
+ * Rows of others that a schema change takes away, in whole or in part, or asks a value of, and that
+ * its author had not seen. Immutable.
  *
  * <p>They are known by hashes only, so whole tables are read. That takes no lock: nobody but the
  * thread that follows schema changes applies rows of others.
@@ -51,6 +52,18 @@ record UnseenRows(Map<Long, List<List<SqliteValue>>> keys) {
     return before.columns().stream()
         .filter(column -> after.isEmpty() || after.get().column(column.id()).isEmpty())
         .toList();
+  }
+
+  /** Whether a row of the table may lack a value that no constant default supplies. */
+  static boolean needsValues(MigratedTable before, FileSchema next) {
+    MigratedTable after = next.tables().get(before.id());
+    return after != null
+        && after.requiredSince(before).stream()
+            .anyMatch(
+                id ->
+                    before.column(id).isPresent()
+                        || !ColumnDeclarations.of(after)
+                            .defaultsToFill(after.column(id).orElseThrow()));
   }
 
   /**
@@ -78,7 +91,7 @@ record UnseenRows(Map<Long, List<List<SqliteValue>>> keys) {
     if (!hashes.isEmpty()) {
       DatabaseSchema schema = IdentifiedTables.of(options.schemaReader().read(connection), known);
       for (MigratedTable table : known.tables().values()) {
-        if (!going(table, next).isEmpty()) {
+        if (!going(table, next).isEmpty() || needsValues(table, next)) {
           for (TableSchema present : schema.tables().values()) {
             if (Sql.fold(present.name()).equals(Sql.fold(table.name()))) {
               CanonicalKey canonical = new CanonicalKey(present, schema.encoding());

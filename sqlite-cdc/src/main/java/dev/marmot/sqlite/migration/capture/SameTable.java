@@ -1,7 +1,9 @@
 package dev.marmot.sqlite.migration.capture;
 
 import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.file.ddl.ColumnDeclarations;
 import dev.marmot.sqlite.file.ddl.ColumnFills;
+import dev.marmot.sqlite.file.ddl.ComputedDefault;
 import dev.marmot.sqlite.file.ddl.FileSchema;
 import dev.marmot.sqlite.file.ddl.MigratedColumn;
 import dev.marmot.sqlite.file.ddl.MigratedTable;
@@ -13,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /** A table that was known, with the identities of the columns that it has now. One thread. */
 final class SameTable {
@@ -39,8 +42,7 @@ final class SameTable {
     List<MigratedColumn> gone = match.gone();
     List<MigratedColumn> added = new ArrayList<>();
     for (Column column : match.added()) {
-      long id = schema.newColumnId(known.id(), column.name());
-      added.add(new MigratedColumn(id, column.name(), fill(column)));
+      added.add(added(column, rows));
     }
     Map<String, MigratedColumn> same = Map.of();
     if (rows.isPresent() && !gone.isEmpty() && !added.isEmpty()) {
@@ -48,6 +50,7 @@ final class SameTable {
       rows.get().values(names(gone), names(added), renamed);
       same = renamed.found();
     }
+    Set<Long> notNull = known.notNull();
     List<MigratedColumn> columns = new ArrayList<>();
     for (Column column : is.columns()) {
       MigratedColumn former = match.staying().getOrDefault(column.name(), same.get(column.name()));
@@ -55,23 +58,53 @@ final class SameTable {
         columns.add(
             added.stream().filter(c -> c.name().equals(column.name())).findFirst().orElseThrow());
       } else {
-        // Where NULL is no longer allowed, it becomes the fill.
-        boolean refused = former.fill() == SqliteValue.Null.NULL && column.notNull();
-        SqliteValue fill = refused ? fill(column) : former.fill();
-        columns.add(new MigratedColumn(former.id(), column.name(), fill));
+        boolean required = column.notNull() && !notNull.contains(former.id());
+        columns.add(required ? required(former, column, rows) : former.named(column.name()));
       }
     }
     return is.identified(known.id(), columns);
   }
 
-  private SqliteValue fill(Column column) throws SQLException {
-    MigratedColumn named = is.named().column(column.name()).orElseThrow();
-    try (ColumnFills fills = new ColumnFills()) {
-      boolean unique =
-          is.schema().uniqueIndexes().stream()
-              .anyMatch(index -> index.columns().contains(column.name()));
-      return fills.chosen(connection, is.named(), named, unique).fill();
+  private MigratedColumn added(Column column, Optional<TableComparison> rows) throws SQLException {
+    String name = column.name();
+    MigratedColumn declared = declared(schema.newColumnId(known.id(), name), name);
+    boolean unique =
+        is.schema().uniqueIndexes().stream().anyMatch(index -> index.columns().contains(name));
+    MigratedColumn chosen = ColumnFills.chosen(connection, is.named(), declared, unique);
+    return chosen.uniform() ? chosen : uniform(chosen, List.of(), rows);
+  }
+
+  /** A column that no longer allows NULL. Rows that lack it altogether keep their former fill. */
+  private MigratedColumn required(
+      MigratedColumn former, Column column, Optional<TableComparison> rows) throws SQLException {
+    MigratedColumn declared = declared(former.id(), column.name());
+    return former.fill() == SqliteValue.Null.NULL
+        ? uniform(declared, List.of(former.name()), rows)
+        : new MigratedColumn(former.id(), column.name(), former.fill(), false, declared.seed());
+  }
+
+  private MigratedColumn declared(long id, String name) {
+    String seed =
+        ColumnDeclarations.of(is.named()).defaultSql(name).map(ComputedDefault::newSeed).orElse("");
+    return new MigratedColumn(id, name, is.named().column(name).orElseThrow().fill(), false, seed);
+  }
+
+  /**
+   * With the one value that the migration has given to all rows, if there is no constant default.
+   *
+   * @param former its name before; none if it is new
+   */
+  private MigratedColumn uniform(
+      MigratedColumn column, List<String> former, Optional<TableComparison> rows)
+      throws SQLException {
+    if (rows.isEmpty()
+        || !is.schema().columns().contains(column.name())
+        || ColumnDeclarations.of(is.named()).defaultsToFill(column)) {
+      return column;
     }
+    return UniformValue.of(rows.get(), former, column.name())
+        .map(value -> new MigratedColumn(column.id(), column.name(), value, true, column.seed()))
+        .orElse(column);
   }
 
   private static List<String> names(List<MigratedColumn> columns) {

@@ -21,7 +21,6 @@ import java.util.Optional;
  */
 public final class SchemaAuthor implements AutoCloseable {
   private final Connection connection;
-  private final ColumnFills fills = new ColumnFills();
   private long nextChange;
   FileSchema schema;
 
@@ -105,7 +104,7 @@ public final class SchemaAuthor implements AutoCloseable {
       ids.put(column.id(), columnId);
       MigratedColumn named = new MigratedColumn(columnId, column.name(), column.fill());
       boolean added = old.isPresent() && old.get().column(columnId).isEmpty();
-      columns.add(added ? fills.chosen(connection, table, named, false) : named);
+      columns.add(added ? ColumnFills.chosen(connection, table, named, false) : named);
     }
     return new MigratedTable(
         id, table.name(), table.sql(), columns, table.key().stream().map(ids::get).toList());
@@ -134,7 +133,6 @@ public final class SchemaAuthor implements AutoCloseable {
 
   @Override
   public void close() throws SQLException {
-    fills.close();
     connection.close();
   }
 }

@@ -216,7 +216,7 @@ final class ConflictsCommand extends PaneCommand {
         names = "--set",
         paramLabel = "COLUMN=VALUE",
         description =
-            "For a DISPLACED row: restore it with this value or NULL, and the rows that went with it. Repeatable.")
+            "For a DISPLACED or DROPPED row: restore it with this value or NULL, and the rows that went with it. Repeatable.")
     private List<String> set = List.of();
 
     private RestoreConflict(Environment environment) {

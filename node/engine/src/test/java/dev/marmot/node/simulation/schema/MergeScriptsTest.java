@@ -48,8 +48,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.sqlite.BusyHandler;
 
 /**
- * Plays {@code merge-rules.txt}, which explains its words, and {@code row-rules.txt}. {@code
- * -Dscript=REGEX} chooses titles.
+ * Plays {@code merge-rules.txt}, which explains its words, {@code row-rules.txt} and {@code
+ * migration-rules.txt}. {@code -Dscript=REGEX} chooses titles.
  */
 @Tag("slow")
 final class MergeScriptsTest {
@@ -81,6 +81,7 @@ final class MergeScriptsTest {
     Map<String, List<String>> scripts = new LinkedHashMap<>();
     read("/merge-rules.txt", scripts);
     read("/row-rules.txt", scripts);
+    read("/migration-rules.txt", scripts);
     return scripts;
   }
 
@@ -204,6 +205,7 @@ final class MergeScriptsTest {
           check(cluster.file(id), words[2]);
         }
       }
+      case "same" -> checkSame(cluster, line.substring("same ".length()));
       case "conflicts" -> {
         cluster.rest();
         assertThat(conflicts(cluster.nodes))
@@ -334,7 +336,10 @@ final class MergeScriptsTest {
     Conflict root =
         node.conflicts().stream()
             .map(LoggedConflict::conflict)
-            .filter(it -> it.reason() == Conflict.Reason.DISPLACED)
+            .filter(
+                it ->
+                    Set.of(Conflict.Reason.DISPLACED, Conflict.Reason.DROPPED)
+                        .contains(it.reason()))
             .findFirst()
             .orElseThrow();
     String[] words = how.split("=| refused: ", -1);
@@ -358,6 +363,13 @@ final class MergeScriptsTest {
                 .collect(Collectors.joining("; ")))
         .as(question)
         .isEqualTo(sides[1].strip());
+  }
+
+  private static void checkSame(MergingCluster cluster, String sql) throws SQLException {
+    cluster.rest();
+    for (int id = 2; id <= 3; id++) {
+      assertThat(Shop.read(cluster.file(id), sql)).isEqualTo(Shop.read(cluster.file(1), sql));
+    }
   }
 
   private static void checkIdentities(MergingCluster cluster) {

@@ -227,9 +227,10 @@ record ConflictsHandler(SqliteReplicaStore store, int self, Supplier<Optional<St
       throw new IllegalArgumentException(
           "a version describes one row; omit it with underWinner or set");
     }
-    if (conflict.reason() != Conflict.Reason.DISPLACED) {
+    if (conflict.reason() != Conflict.Reason.DISPLACED
+        && (conflict.reason() != Conflict.Reason.DROPPED || request.getUnderWinner())) {
       throw new IllegalArgumentException(
-          "--under-winner and --set need a DISPLACED entry; see `marmot conflicts --reason DISPLACED`");
+          "--under-winner and --set need a DISPLACED entry, or --set a DROPPED one; see `marmot conflicts --reason DISPLACED`");
     }
     Restored<UnitRestore.Result> restored =
         store.kept().restore(self).unit(conflict, values(request.getSet()));
