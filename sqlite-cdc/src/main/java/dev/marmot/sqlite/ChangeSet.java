@@ -114,6 +114,15 @@ public record ChangeSet(
         shown(keyHash), deferred.hasOthersSince() ? deferred.getOthersSince() - 1 : base);
   }
 
+  /** The position up to which the origin had the ordered rows when it changed its schema. */
+  public long seenBySchema() {
+    long seen = base;
+    for (SchemaPart part : schema) {
+      seen = Math.min(seen, part.getSeen());
+    }
+    return seen;
+  }
+
   /** The position up to which that file had taken all writes. */
   public long shownOfAll() {
     long since = deferred.hasOthersSince() ? deferred.getOthersSince() : base + 1;

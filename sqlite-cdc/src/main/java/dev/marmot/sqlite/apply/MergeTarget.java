@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.apply;
 
+import dev.marmot.sqlite.ChangeSet;
 import dev.marmot.sqlite.ColumnGroups;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Held;
@@ -8,14 +9,19 @@ import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.TableShape;
 import dev.marmot.sqlite.capture.patch.MergePolicy;
 import dev.marmot.sqlite.capture.patch.PolicyRule;
 import dev.marmot.sqlite.capture.patch.RememberedRows;
 import dev.marmot.sqlite.capture.patch.TableRules;
 import dev.marmot.sqlite.file.bookkeeping.SchemaTracker;
+import dev.marmot.sqlite.file.codec.SchemaCodec;
 import dev.marmot.sqlite.file.db.Statements;
+import dev.marmot.sqlite.file.ddl.FileSchema;
 import dev.marmot.sqlite.file.ddl.MigratedTable;
 import dev.marmot.sqlite.file.triggers.HookSql;
+import dev.marmot.sqlite.schema.NameIds;
+import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.SQLException;
 import java.util.HashMap;
@@ -242,6 +248,24 @@ public final class MergeTarget {
                         "check the rows of a table",
                         () -> new RefusedBySchema(tx, in.side(), it).find(origin, unseen)))
         .orElse(List.of());
+  }
+
+  /** In a mirror, whether another node has already made a change set's schema change. */
+  public boolean repeatsMigration(ChangeSet changes) {
+    Optional<FileSchema> before = in.side().migration().map(it -> it.backfill().before());
+    return before.isPresent()
+        && changes.schema().stream()
+            .map(SchemaCodec::decode)
+            .anyMatch(it -> it.repeatsPartOf(before.get()));
+  }
+
+  /** Whether this transaction's schema change has made a column of a collision UNIQUE. */
+  public boolean isNewlyUnique(Constraints.Collision collision) {
+    TableShape shape = collision.other().shape();
+    Set<String> names =
+        in.side().migration().map(it -> it.newlyUnique(NameIds.table(shape))).orElse(Set.of());
+    return collision.columns().stream()
+        .anyMatch(it -> names.contains(Sql.fold(shape.columns().get(it))));
   }
 
   /** The present entry has moved the ordered row away from this key. */

@@ -3,6 +3,7 @@ package dev.marmot.sqlite.apply;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.file.ddl.FileSchema;
 import dev.marmot.sqlite.file.ddl.MigratedTable;
+import dev.marmot.sqlite.file.ddl.UniqueRules;
 import dev.marmot.sqlite.migration.apply.AppliedSchema;
 import dev.marmot.sqlite.migration.apply.RemovedRows.LocalRow;
 import java.util.ArrayList;
@@ -56,6 +57,11 @@ record MigrationState(
     MigratedTable was = backfill.before().tables().get(table);
     MigratedTable is = backfill.after().tables().get(table);
     return was != null && is != null && !is.hasChecksOf(was);
+  }
+
+  /** The folded words of the UNIQUE constraints and indexes that a table has gained. */
+  Set<String> newlyUnique(long table) {
+    return UniqueRules.wordsOfNew(table, backfill.before(), backfill.after());
   }
 
   /** Answers once for each filled row, since later writes may replace those values. */

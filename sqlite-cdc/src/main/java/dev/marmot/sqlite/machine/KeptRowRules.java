@@ -47,7 +47,9 @@ record KeptRowRules(ApplyTransaction tx) {
       return true;
     }
     List<ReplicaRow> colliders = row.colliders();
-    if (colliders.stream().anyMatch(other -> other.pending().isEmpty())) {
+    if (colliders.stream()
+        .anyMatch(
+            other -> other.pending().isEmpty() && !tx.merging().deferrals().contains(other))) {
       // Which of the two came later in the order is not known any more: neither is dropped.
       row.stillHeld(Held.CONTESTED);
       return false;

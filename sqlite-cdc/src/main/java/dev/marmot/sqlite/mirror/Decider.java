@@ -114,6 +114,7 @@ public final class Decider {
         .sorted(Comparator.comparing(it -> !formerKeys.containsKey(it.keyHash())))
         .forEach(row -> insert(row).ifPresent(it -> inserts.put(it, row)));
     inserts.forEach(this::replaceOccupant);
+    new RepeatedSeeds(tx, window, applying.changes(), draft).join();
 
     FirstClaims unique = new FirstClaims(tx, window, applying.changes(), draft, history, contended);
     OrphanRules orphans = new OrphanRules(tx, window, origin(), draft, history);

@@ -10,16 +10,19 @@ import dev.marmot.sqlite.apply.MissingValues.Gap;
 import dev.marmot.sqlite.apply.ReplicaRow;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.LongUnaryOperator;
 
 /**
  * The values that updates have replaced, for as long as the writer window has their positions. A
- * new constraint returns a row to them (docs/internals/merging.md#new-constraints). Confined to one
- * transaction of a mirror.
+ * new constraint returns a row to them (docs/internals/merging.md#new-constraints). The keys that a
+ * migration has inserted are kept with them, as tombstones. Confined to one transaction of a
+ * mirror.
  */
 public record EarlierValues(ApplyTransaction tx) {
   /** A larger value is not kept, so the history stays small beside the rows. */
@@ -39,7 +42,9 @@ public record EarlierValues(ApplyTransaction tx) {
     List<RowImage> inverses = new ArrayList<>();
     for (RowImage row : rows) {
       Edit edit = row.edit();
-      if (edit.isWhole()) {
+      if (isSeed(applying, row)) {
+        inverses.add(row.keyOnly());
+      } else if (edit.isWhole()) {
         asPatch(tx.row(row)).ifPresent(patch -> inverses.add(inverse(patch)));
       } else if (edit.isPatch() && edit.kind() != Edit.Kind.UPSERT && !edit.former().isEmpty()) {
         inverses.add(inverse(row));
@@ -48,6 +53,12 @@ public record EarlierValues(ApplyTransaction tx) {
     if (!inverses.isEmpty()) {
       target().decisions().addInverses(applying.position(), applying.changes().file(), inverses);
     }
+  }
+
+  private boolean isSeed(Applying applying, RowImage row) {
+    return !applying.changes().schema().isEmpty()
+        && RepeatedSeeds.isSeed(row)
+        && tx.row(row).stored().isEmpty();
   }
 
   private Optional<RowImage> asPatch(ReplicaRow row) {
@@ -120,6 +131,23 @@ public record EarlierValues(ApplyTransaction tx) {
     return find(oldest, changes.file(), changes::shownOrOthers);
   }
 
+  /** The keys that each migration has inserted which an origin had not seen, the oldest first. */
+  Collection<List<RowImage>> seedsUnseenBy(ChangeSet changes, WriterWindow window) {
+    long start = Math.max(window.start(), target().phase().decidedSince());
+    Map<Long, List<RowImage>> found = new TreeMap<>();
+    target()
+        .decisions()
+        .forEachInverse(
+            Math.max(start, changes.seenBySchema() + 1),
+            changes.file(),
+            (inverse, position) -> {
+              if (inverse.tombstone()) {
+                found.computeIfAbsent(position, _ -> new ArrayList<>()).add(inverse);
+              }
+            });
+    return found.values();
+  }
+
   private Map<Long, List<RowImage>> find(long oldest, long file, LongUnaryOperator seen) {
     Map<Long, List<RowImage>> found = new HashMap<>();
     target()
@@ -128,7 +156,7 @@ public record EarlierValues(ApplyTransaction tx) {
             oldest,
             file,
             (inverse, position) -> {
-              if (position > seen.applyAsLong(inverse.keyHash())) {
+              if (!inverse.tombstone() && position > seen.applyAsLong(inverse.keyHash())) {
                 found.computeIfAbsent(inverse.keyHash(), it -> new ArrayList<>(1)).add(inverse);
               }
             });

@@ -30,7 +30,8 @@ record FirstClaims(
   @Override
   public void collides(Change change, Collision collision) {
     RowImage other = collision.other();
-    if (draft.fit().under(other).isEmpty() && isAboutToChange(other)) {
+    if (draft.fit().under(other).isEmpty()
+        && (isAboutToChange(other) || isMigrated(change, collision))) {
       ReplicaRow waiting = tx.row(other);
       waiting.delete();
       waiting.hold(changes.origin(), Held.WAITING);
@@ -69,6 +70,14 @@ record FirstClaims(
             && (writer == null
                 || writer.position() <= changes.base()
                 || writer.file() == changes.file()));
+  }
+
+  /**
+   * A migration has given an old row this value so that it fits a new index. Its former value may
+   * not, so {@link Corrections} finds another one for the row in its way.
+   */
+  private boolean isMigrated(Change change, Collision collision) {
+    return !change.isNew() && change.claims(collision) && tx.merging().isNewlyUnique(collision);
   }
 
   /** The key of the row that has got the increments of a duplicate, which then loses nothing. */

@@ -1,6 +1,5 @@
 package dev.marmot.sqlite.mirror;
 
-import dev.marmot.proto.v1.SchemaPart;
 import dev.marmot.sqlite.ChangeSet;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
@@ -53,8 +52,7 @@ final class IncompleteRows {
     this.window = window;
     this.changes = changes;
     this.history = history;
-    this.seen =
-        changes.schema().stream().mapToLong(SchemaPart::getSeen).reduce(changes.base(), Math::min);
+    this.seen = changes.seenBySchema();
   }
 
   /** Only the rows that change or lose something. */

@@ -198,17 +198,21 @@ public final class WriterWindow {
    * Whether anybody else may have written any row that the origin had not applied when it captured.
    */
   public boolean hasUnseen(ChangeSet changes) {
+    return hasUnseen(changes, changes.base());
+  }
+
+  private boolean hasUnseen(ChangeSet changes, long seen) {
     WriterEntry last = entries.peekLast();
     long other =
         last == null || isOf(last, changes.origin(), changes.file())
             ? beforeLastWriter
             : last.position();
-    return changes.base() + 1 < start || other > changes.base();
+    return seen + 1 < start || other > seen;
   }
 
   /** Whether its origin may have missed an ordered row. If not, all its rows stay as they are. */
   public boolean isContended(ChangeSet changes) {
-    return hasUnseen(changes)
+    return hasUnseen(changes, changes.seenBySchema())
         || changes.shownOfAll() < changes.base()
         || changes.rows().stream().anyMatch(RowImage::over);
   }

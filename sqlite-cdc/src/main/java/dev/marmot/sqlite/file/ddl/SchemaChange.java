@@ -52,6 +52,31 @@ public record SchemaChange(
     return Stream.concat(dropped.stream(), set.stream()).toList();
   }
 
+  /** Whether a schema already has the result of one of its steps. */
+  public boolean repeatsPartOf(FileSchema schema) {
+    return !schema.changes().contains(id)
+        && steps.stream()
+            .anyMatch(
+                step ->
+                    switch (step) {
+                      case TableCreated created -> hasText(schema, created.table());
+                      case TableAltered altered -> hasText(schema, altered.after());
+                      case ObjectSet set -> schema.objects().contains(set.object());
+                      case NumberSet set ->
+                          set.number() == HeaderNumber.USER_VERSION
+                              && set.value() == schema.userVersion();
+                      case TableDropped dropped -> !schema.tables().containsKey(dropped.table());
+                      case ObjectDropped dropped ->
+                          schema.objects().stream()
+                              .noneMatch(it -> it.is(dropped.kind(), dropped.name()));
+                    });
+  }
+
+  private static boolean hasText(FileSchema schema, MigratedTable table) {
+    MigratedTable present = schema.tables().get(table.id());
+    return present != null && present.sql().equals(table.sql());
+  }
+
   /** One thing that changed. Tables and objects are told whole, as they were and as they are. */
   public sealed interface Step {}
 

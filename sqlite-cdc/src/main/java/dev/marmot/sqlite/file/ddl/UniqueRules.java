@@ -2,13 +2,16 @@ package dev.marmot.sqlite.file.ddl;
 
 import dev.marmot.sqlite.file.ddl.TableText.Definition;
 import dev.marmot.sqlite.schema.Sql;
+import dev.marmot.sqlite.schema.SqlTokens;
 import dev.marmot.sqlite.schema.SqlTokens.Token;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** What allows a value only once in a table, whatever its columns are called. Pure functions. */
-final class UniqueRules {
+public final class UniqueRules {
   private UniqueRules() {}
 
   /** The table's text without the UNIQUE constraints that it did not have under another schema. */
@@ -16,6 +19,31 @@ final class UniqueRules {
     Set<List<String>> old = of(was);
     TableText text = TableText.parse(table.sql());
     return text.withoutUnique(definition -> !old.contains(rule(definition, table, text)));
+  }
+
+  /** The folded words of a table's new UNIQUE constraints and indexes, among them its columns. */
+  public static Set<String> wordsOfNew(long id, FileSchema before, FileSchema after) {
+    MigratedTable was = before.tables().get(id);
+    MigratedTable table = after.tables().get(id);
+    if (was == null || table == null) {
+      return Set.of();
+    }
+    Set<List<String>> old = of(was);
+    TableText text = TableText.parse(table.sql());
+    Stream<List<Token>> constraints =
+        Stream.concat(text.columns().stream(), text.constraints().stream())
+            .map(Definition::tokens)
+            .filter(it -> !old.contains(rule(it, table, text)));
+    Stream<List<Token>> indexes =
+        after.objects().stream()
+            .filter(it -> it.table() == id && it.kind() == SchemaObject.Kind.INDEX)
+            .filter(it -> !before.objects().contains(it))
+            .map(it -> SqlTokens.of(it.sql()));
+    return Stream.concat(constraints, indexes)
+        .filter(it -> it.stream().anyMatch(UniqueRules::isUnique))
+        .flatMap(List::stream)
+        .map(token -> Sql.fold(token.value()))
+        .collect(Collectors.toSet());
   }
 
   private static Set<List<String>> of(MigratedTable table) {
