@@ -92,6 +92,19 @@ public final class KeptImages {
     }
   }
 
+  /** Forgets the deferred rows of a table, which the order log no longer has. */
+  public static void forgetDeferred(Connection connection, String table) throws SQLException {
+    for (String kept : List.of("hidden", "skipped", "parked")) {
+      try (Query delete =
+          new Query(
+              connection,
+              "DELETE FROM main.__marmot_%s WHERE tbl=?1 AND k IN (SELECT k FROM main.__marmot_parked WHERE tbl=?1)"
+                  .formatted(kept))) {
+        delete.bind(1, Sql.fold(table)).update();
+      }
+    }
+  }
+
   private static Optional<String> name(MigratedTable table, FileSchema in) {
     return Optional.ofNullable(in.tables().get(table.id())).map(now -> Sql.fold(now.name()));
   }

@@ -103,6 +103,13 @@ final class SchemaFollower {
 
     NewestConstraints.note(connection, ordered.alteredSince(known.ordered()), change);
     KnownFile now = adopt(ordered, change);
+    for (MigratedTable table : now.schema().tables().values()) {
+      // A pending change keeps a dropped table here. It comes back only with the rows that it has.
+      if (known.ordered().tables().containsKey(table.id())
+          && !ordered.tables().containsKey(table.id())) {
+        KeptImages.forgetDeferred(connection, table.name());
+      }
+    }
     for (long id : differing) {
       sendAll(now.numbers().getOrDefault(id, 0L));
     }

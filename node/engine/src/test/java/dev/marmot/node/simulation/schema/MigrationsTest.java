@@ -42,9 +42,12 @@ final class MigrationsTest {
     assertThat(installs).isPositive();
   }
 
-  /** 768: a NULL arrived where only that file's own change, not ordered yet, allowed one. */
+  /**
+   * 768: a NULL arrived where only that file's own change, not ordered yet, allowed one. 1056: rows
+   * were deferred when another node dropped their table.
+   */
   @ParameterizedTest
-  @ValueSource(longs = {768})
+  @ValueSource(longs = {768, 1056})
   void schedulesThatFailed_passNow(long seed) throws Exception {
     run(seed);
   }
