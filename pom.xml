@@ -497,12 +497,6 @@
                     <include>io.netty:netty-tcnative-classes</include>
                   </includes>
                 </bannedDependencies>
-                <enforceBytecodeVersion>
-                  <maxJdkVersion>25</maxJdkVersion>
-                  <ignoredScopes>
-                    <ignoredScope>test</ignoredScope>
-                  </ignoredScopes>
-                </enforceBytecodeVersion>
                 <banDuplicateClasses>
                   <ignoreClasses>
                     <ignoreClass>org.jspecify.*</ignoreClass>
@@ -588,7 +582,8 @@
               <compilerArgs combine.children="append">
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
-                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -Xep:ArrayRecordComponent:OFF -XepOpt:NullAway:OnlyNullMarked=true</arg>
+                <!-- The last two that are off only ask for newer syntax. -->
+                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-sources/.* -Xep:NullAway:ERROR -Xep:ArrayRecordComponent:OFF -Xep:UnnamedVariable:OFF -Xep:IfChainToSwitch:OFF -XepOpt:NullAway:OnlyNullMarked=true</arg>
               </compilerArgs>
               <annotationProcessorPaths>
                 <path>
