@@ -58,8 +58,9 @@ final class IncompletePendingRows {
   }
 
   /**
-   * @param aside the pending rows that are out of their tables
-   * @return the pending rows that are out of their tables now
+   * Returns the pending rows that are out of their tables afterwards.
+   *
+   * @param aside those that are out of them now
    */
   List<LocalRow> complete(List<LocalRow> aside) {
     aside.forEach(it -> setAside.put(it.image().keyHash(), it));
