@@ -1,11 +1,10 @@
 package dev.marmot.sqlite.apply;
 
-import java.util.Optional;
-
 import dev.marmot.sqlite.Decision;
 import dev.marmot.sqlite.RowEvent;
 import dev.marmot.sqlite.RowImage;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.ObjLongConsumer;
 
 /**

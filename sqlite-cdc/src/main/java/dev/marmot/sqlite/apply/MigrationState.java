@@ -3,6 +3,7 @@ package dev.marmot.sqlite.apply;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.file.ddl.FileSchema;
 import dev.marmot.sqlite.file.ddl.MigratedTable;
+import dev.marmot.sqlite.file.ddl.UniqueRules;
 import dev.marmot.sqlite.migration.apply.AppliedSchema;
 import dev.marmot.sqlite.migration.apply.RemovedRows.LocalRow;
 import java.util.ArrayList;
@@ -22,13 +23,15 @@ import java.util.stream.Collectors;
  * @param filled by key hash, pending rows that have taken the migration's values
  * @param violating by key hash, the rows that the conversion has set aside
  * @param overridden key hashes of those that were only resent, and that the author has written
+ * @param incomplete pending and unseen rows that may lack a value, as they were
  */
 record MigrationState(
     Backfill backfill,
     List<LocalRow> setAside,
     Map<Long, RowImage> filled,
     Map<Long, RowImage> violating,
-    Set<Long> overridden) {
+    Set<Long> overridden,
+    List<RowImage> incomplete) {
   static MigrationState of(AppliedSchema applied) {
     FileSchema before = applied.before().schema();
     FileSchema after = applied.after().schema();
@@ -39,7 +42,8 @@ record MigrationState(
         new ArrayList<>(applied.rows().local()),
         new HashMap<>(),
         violating,
-        new HashSet<>());
+        new HashSet<>(),
+        applied.rows().incomplete());
   }
 
   /** The identities of the tables that may have gained a CHECK. */
@@ -53,6 +57,11 @@ record MigrationState(
     MigratedTable was = backfill.before().tables().get(table);
     MigratedTable is = backfill.after().tables().get(table);
     return was != null && is != null && !is.hasChecksOf(was);
+  }
+
+  /** The folded words of the UNIQUE constraints and indexes that a table has gained. */
+  Set<String> newlyUnique(long table) {
+    return UniqueRules.wordsOfNew(table, backfill.before(), backfill.after());
   }
 
   /** Answers once for each filled row, since later writes may replace those values. */

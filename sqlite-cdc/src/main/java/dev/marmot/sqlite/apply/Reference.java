@@ -1,13 +1,12 @@
 package dev.marmot.sqlite.apply;
 
-import dev.marmot.sqlite.capture.patch.MergePolicy;
-
 import dev.marmot.sqlite.KeyReference;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.apply.Constraints.OnDelete;
 import dev.marmot.sqlite.apply.Constraints.Remedy;
 import dev.marmot.sqlite.apply.DeclaredForeignKeys.Declared;
+import dev.marmot.sqlite.capture.patch.MergePolicy;
 import dev.marmot.sqlite.capture.patch.PolicyRule;
 import dev.marmot.sqlite.file.db.SqliteError;
 import dev.marmot.sqlite.schema.CanonicalKey;

@@ -1,12 +1,10 @@
 package dev.marmot.sqlite.mirror;
 
-
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
 import dev.marmot.sqlite.Decision;
 import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.ProtocolRules;
-import dev.marmot.sqlite.ProtocolRules.Rule;
 import dev.marmot.sqlite.RowEvent;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
@@ -53,6 +51,7 @@ public final class Decider {
   private final RowHistory history;
   private final Outcomes outcomes;
   private final UpdatedRows updatedRows;
+  private final IncompleteWrites incomplete;
   private final Map<Long, RowImage> sent = new LinkedHashMap<>();
 
   /** By the hash of the key that its row has got, the tombstone of each changed key. */
@@ -81,13 +80,20 @@ public final class Decider {
     this.history = new RowHistory(tx, window, applying);
     this.outcomes = new Outcomes(draft);
     this.updatedRows = new UpdatedRows(target, draft, history, applying);
+    this.incomplete = new IncompleteWrites(tx, applying, draft, history);
   }
 
   private int origin() {
     return applying.changes().origin();
   }
 
-  public Decision decide(List<RowImage> rows) {
+  public Decision decide(List<RowImage> written) {
+    return contended
+        ? incomplete.addTo(decideComplete(incomplete.complete(written)))
+        : decideComplete(written);
+  }
+
+  private Decision decideComplete(List<RowImage> rows) {
     rows.forEach(row -> sent.put(row.keyHash(), row));
     rows.forEach(this::pair);
     paired.addAll(formerKeys.values());
@@ -105,6 +111,7 @@ public final class Decider {
         .sorted(Comparator.comparing(it -> !formerKeys.containsKey(it.keyHash())))
         .forEach(row -> insert(row).ifPresent(it -> inserts.put(it, row)));
     inserts.forEach(this::replaceOccupant);
+    new RepeatedSeeds(tx, window, applying.changes(), draft).join();
 
     FirstClaims unique = new FirstClaims(tx, window, applying.changes(), draft, history, contended);
     OrphanRules orphans = new OrphanRules(tx, window, origin(), draft, history);
@@ -134,7 +141,9 @@ public final class Decider {
   private Stream<RowImage> replacedKeys() {
     return Stream.concat(
             sent.values().stream().filter(it -> it.edit().replaces() || isInsert(it)),
-            draft.fit().changes().stream().filter(it -> it.isNew() && !draft.hasReturned(it)).map(Change::wanted))
+            draft.fit().changes().stream()
+                .filter(it -> it.isNew() && !draft.hasReturned(it))
+                .map(Change::wanted))
         .map(RowImage::keyOnly)
         .distinct();
   }
@@ -345,6 +354,7 @@ public final class Decider {
 
   /** Undoes what violates a CHECK that the origin did not know. */
   private Change checked(Change change) {
+    incomplete.refuseIfLacking(change);
     RowImage wanted = change.wanted();
     ReplicaRow row = tx.row(wanted);
     if (contended

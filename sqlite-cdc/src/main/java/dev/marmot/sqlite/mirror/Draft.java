@@ -1,8 +1,5 @@
 package dev.marmot.sqlite.mirror;
 
-import java.util.Set;
-import java.util.HashSet;
-
 import dev.marmot.sqlite.ColumnGroups;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
@@ -19,10 +16,12 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /**

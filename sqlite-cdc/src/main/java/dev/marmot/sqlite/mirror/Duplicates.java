@@ -1,10 +1,7 @@
 package dev.marmot.sqlite.mirror;
 
-import java.util.Map;
-import java.util.Collections;
-import dev.marmot.sqlite.ColumnGroups;
-
 import dev.marmot.sqlite.ChangeSet;
+import dev.marmot.sqlite.ColumnGroups;
 import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
@@ -13,7 +10,9 @@ import dev.marmot.sqlite.apply.ApplyTransaction;
 import dev.marmot.sqlite.apply.MergeTarget;
 import dev.marmot.sqlite.apply.ReplicaRow;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Recognises two inserts that mean one row, as those of a find-or-create
@@ -23,8 +22,8 @@ record Duplicates(ApplyTransaction tx, ChangeSet changes) {
   private static final SqliteValue ZERO = new SqliteValue.Int(0);
 
   /**
-   * Whether the earlier row lacks nothing of the insert but its {@link #additions}. A counter that begins
-   * above zero can be a count or a starting value, so it makes another row.
+   * Whether the earlier row lacks nothing of the insert but its {@link #additions}. A counter that
+   * begins above zero can be a count or a starting value, so it makes another row.
    *
    * @param insert with the first values of its counters
    */

@@ -6,22 +6,32 @@ import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.apply.ApplyTransaction;
 import dev.marmot.sqlite.apply.MergeTarget;
+import dev.marmot.sqlite.apply.MissingValues.Gap;
 import dev.marmot.sqlite.apply.ReplicaRow;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.LongUnaryOperator;
 
 /**
  * The values that updates have replaced, for as long as the writer window has their positions. A
- * new constraint returns a row to them (docs/internals/merging.md#new-constraints). Confined to one
- * transaction of a mirror.
+ * new constraint returns a row to them (docs/internals/merging.md#new-constraints). The keys that a
+ * migration has inserted are kept with them, as tombstones. Confined to one transaction of a
+ * mirror.
  */
 public record EarlierValues(ApplyTransaction tx) {
   /** A larger value is not kept, so the history stays small beside the rows. */
   private static final int MAX_VALUE_BYTES = 1_024;
+
+  /**
+   * Stands for such a value in an inverse, where the update has set NULL. No kept value equals it.
+   */
+  private static final SqliteValue NOT_KEPT = new SqliteValue.Blob(new byte[MAX_VALUE_BYTES + 1]);
 
   private MergeTarget target() {
     return tx.merging();
@@ -32,7 +42,9 @@ public record EarlierValues(ApplyTransaction tx) {
     List<RowImage> inverses = new ArrayList<>();
     for (RowImage row : rows) {
       Edit edit = row.edit();
-      if (edit.isWhole()) {
+      if (isSeed(applying, row)) {
+        inverses.add(row.keyOnly());
+      } else if (edit.isWhole()) {
         asPatch(tx.row(row)).ifPresent(patch -> inverses.add(inverse(patch)));
       } else if (edit.isPatch() && edit.kind() != Edit.Kind.UPSERT && !edit.former().isEmpty()) {
         inverses.add(inverse(row));
@@ -41,6 +53,12 @@ public record EarlierValues(ApplyTransaction tx) {
     if (!inverses.isEmpty()) {
       target().decisions().addInverses(applying.position(), applying.changes().file(), inverses);
     }
+  }
+
+  private boolean isSeed(Applying applying, RowImage row) {
+    return !applying.changes().schema().isEmpty()
+        && RepeatedSeeds.isSeed(row)
+        && tx.row(row).stored().isEmpty();
   }
 
   private Optional<RowImage> asPatch(ReplicaRow row) {
@@ -63,6 +81,8 @@ public record EarlierValues(ApplyTransaction tx) {
         SqliteValue now =
             former.counter() ? patch.values().get(former.column()) : SqliteValue.Null.NULL;
         columns.add(new Edit.Former(former.column(), now, former.counter()));
+      } else if (patch.values().get(former.column()) == SqliteValue.Null.NULL) {
+        columns.add(new Edit.Former(former.column(), NOT_KEPT, false));
       }
     }
     return patch.plain().with(List.of(values)).edited(new Edit(Edit.Kind.PATCH, columns), false);
@@ -73,19 +93,70 @@ public record EarlierValues(ApplyTransaction tx) {
         && !(value instanceof SqliteValue.Blob blob && blob.bytes().length > MAX_VALUE_BYTES);
   }
 
+  /** The values that a column had before these inverses' updates, the newest first. */
+  List<SqliteValue> of(Gap gap, List<RowImage> inverses) {
+    List<SqliteValue> values = new ArrayList<>();
+    for (RowImage inverse : inverses) {
+      RowImage fitted = tx.row(inverse).image();
+      for (Edit.Former former : fitted.edit().former()) {
+        if (former.column() != gap.place()) {
+          continue;
+        }
+        if (former.value().equals(NOT_KEPT)) {
+          values.add(NOT_KEPT);
+        } else {
+          boolean wasNull = target().missingValues().gaps(inverse).contains(gap);
+          values.add(wasNull ? SqliteValue.Null.NULL : fitted.values().get(gap.place()));
+        }
+      }
+    }
+    return values;
+  }
+
+  /** Whether a NULL can return to one of those values. */
+  static boolean isKept(SqliteValue value) {
+    return value != SqliteValue.Null.NULL && isSmall(value);
+  }
+
+  /** By key hash, the inverses of all other files from a position on, the newest first. */
+  Map<Long, List<RowImage>> since(long oldest, long file) {
+    return find(oldest, file, keyHash -> oldest - 1);
+  }
+
   /**
    * By key hash, the patches that undo the updates which an origin had not seen, the newest first.
    */
   Map<Long, List<RowImage>> unseenBy(ChangeSet changes, long windowStart) {
     long oldest = Math.max(windowStart, changes.shownOfAll() + 1);
+    return find(oldest, changes.file(), changes::shownOrOthers);
+  }
+
+  /** The keys that each migration has inserted which an origin had not seen, the oldest first. */
+  Collection<List<RowImage>> seedsUnseenBy(ChangeSet changes, WriterWindow window) {
+    long start = Math.max(window.start(), target().phase().decidedSince());
+    Map<Long, List<RowImage>> found = new TreeMap<>();
+    target()
+        .decisions()
+        .forEachInverse(
+            Math.max(start, changes.seenBySchema() + 1),
+            changes.file(),
+            (inverse, position) -> {
+              if (inverse.tombstone()) {
+                found.computeIfAbsent(position, _ -> new ArrayList<>()).add(inverse);
+              }
+            });
+    return found.values();
+  }
+
+  private Map<Long, List<RowImage>> find(long oldest, long file, LongUnaryOperator seen) {
     Map<Long, List<RowImage>> found = new HashMap<>();
     target()
         .decisions()
         .forEachInverse(
             oldest,
-            changes.file(),
+            file,
             (inverse, position) -> {
-              if (position > changes.shownOrOthers(inverse.keyHash())) {
+              if (!inverse.tombstone() && position > seen.applyAsLong(inverse.keyHash())) {
                 found.computeIfAbsent(inverse.keyHash(), it -> new ArrayList<>(1)).add(inverse);
               }
             });

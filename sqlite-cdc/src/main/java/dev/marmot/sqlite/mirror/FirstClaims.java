@@ -1,9 +1,8 @@
 package dev.marmot.sqlite.mirror;
 
-import dev.marmot.sqlite.Conflict.Reason;
-
 import dev.marmot.sqlite.ChangeSet;
 import dev.marmot.sqlite.Conflict;
+import dev.marmot.sqlite.Conflict.Reason;
 import dev.marmot.sqlite.Held;
 import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.RowImage;
@@ -32,7 +31,8 @@ record FirstClaims(
   @Override
   public void collides(Change change, Collision collision) {
     RowImage other = collision.other();
-    if (draft.fit().under(other).isEmpty() && isAboutToChange(other)) {
+    if (draft.fit().under(other).isEmpty()
+        && (isAboutToChange(other) || isMigrated(change, collision))) {
       ReplicaRow waiting = tx.row(other);
       waiting.delete();
       waiting.hold(changes.origin(), Held.WAITING);
@@ -74,6 +74,14 @@ record FirstClaims(
             && (writer == null
                 || writer.position() <= changes.base()
                 || writer.file() == changes.file()));
+  }
+
+  /**
+   * A migration has given an old row this value so that it fits a new index. Its former value may
+   * not, so {@link Corrections} finds another one for the row in its way.
+   */
+  private boolean isMigrated(Change change, Collision collision) {
+    return !change.isNew() && change.claims(collision) && tx.merging().isNewlyUnique(collision);
   }
 
   /** The key of the row that has got the additions of a duplicate, which then loses nothing. */

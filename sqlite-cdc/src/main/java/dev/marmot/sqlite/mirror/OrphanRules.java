@@ -1,8 +1,5 @@
 package dev.marmot.sqlite.mirror;
 
-import java.util.LinkedHashSet;
-import java.util.SequencedSet;
-
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
 import dev.marmot.sqlite.MergeRule;
@@ -18,8 +15,10 @@ import dev.marmot.sqlite.apply.Reference;
 import dev.marmot.sqlite.mirror.Vacancies.Vacancy;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.function.Predicate;
 
@@ -63,10 +62,7 @@ final class OrphanRules {
    * @param follows whether children follow it whatever they declare, since no application moved it
    */
   private record Fate(
-      Optional<Vacancy> vacancy,
-      Optional<RowImage> successor,
-      boolean follows,
-      int winner) {
+      Optional<Vacancy> vacancy, Optional<RowImage> successor, boolean follows, int winner) {
     static final Fate UNKNOWN = new Fate(Optional.empty(), Optional.empty(), false, 0);
   }
 
@@ -100,7 +96,8 @@ final class OrphanRules {
     while (draft.fit().isSettled() && !strays.isEmpty()) {
       Change stray = strays.removeFirst();
       target.constraints().from(stray.row().table()).stream()
-          .flatMap(it -> it.of(stray.row()).map(values -> new Child(stray.row(), it, values)).stream())
+          .flatMap(
+              it -> it.of(stray.row()).map(values -> new Child(stray.row(), it, values)).stream())
           .filter(it -> !it.isIn(stray.former()) && !it.isIn(stray.wanted()) && !isTaken(it))
           .findFirst()
           .ifPresent(it -> resolve(it, Fate.UNKNOWN));

@@ -43,7 +43,8 @@ public record Resolver(int origin, long position, Predicate<MergeRule> keeps) {
   }
 
   /**
-   * The CHECK constraints of a table with counters or expressions; a CHECK's other columns form one group.
+   * The CHECK constraints of a table with counters or expressions; a CHECK's other columns form one
+   * group.
    */
   record Checks(ColumnGroups groups, Predicate<RowImage> violatedBy) {}
 

@@ -173,7 +173,9 @@ public final class RowHistory {
     return log.remains(event).filter(it -> tx.row(it).image().shape().equals(it.shape()));
   }
 
-  /** The deletes that the origin had not seen, and those in the earlier parts of its transaction. */
+  /**
+   * The deletes that the origin had not seen, and those in the earlier parts of its transaction.
+   */
   Stream<RowEvent> deletes(String table) {
     return log.ofTable(table, seen).stream()
         .filter(it -> it.kind() == RowEvent.Kind.CHANGED && leaves(it) && it.after().tombstone())

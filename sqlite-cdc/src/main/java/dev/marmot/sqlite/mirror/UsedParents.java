@@ -106,7 +106,9 @@ final class UsedParents {
     Optional<Gone> found =
         left.isEmpty()
             ? history.departure(reference, values).flatMap(this::gone)
-            : Optional.of(left.getFirst().parent()).filter(it -> left.size() == 1).flatMap(this::gone);
+            : Optional.of(left.getFirst().parent())
+                .filter(it -> left.size() == 1)
+                .flatMap(this::gone);
     return found.filter(it -> reference.names(values, it.row()));
   }
 
@@ -209,7 +211,8 @@ final class UsedParents {
     int loser = gone.change().isPresent() ? applying.changes().origin() : window.originOf(key);
     Change change =
         gone.change()
-            .orElseGet(() -> draft.fit().add(new Change(key, gone.row().content(), Change.Source.WRITE)));
+            .orElseGet(
+                () -> draft.fit().add(new Change(key, gone.row().content(), Change.Source.WRITE)));
     gone.event().ifPresent(it -> draft.returned(change, it, gone.row().edit().isPatch()));
     draft.entries(change).clear();
     draft

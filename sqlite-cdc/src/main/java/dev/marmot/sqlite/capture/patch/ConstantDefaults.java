@@ -1,12 +1,11 @@
 package dev.marmot.sqlite.capture.patch;
 
-import dev.marmot.sqlite.schema.SqlTokens;
-import dev.marmot.sqlite.schema.Sql;
-import dev.marmot.sqlite.schema.TableSchema;
-
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.db.Statements;
+import dev.marmot.sqlite.schema.Sql;
+import dev.marmot.sqlite.schema.SqlTokens;
+import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;

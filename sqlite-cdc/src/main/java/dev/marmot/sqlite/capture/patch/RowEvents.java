@@ -1,8 +1,5 @@
 package dev.marmot.sqlite.capture.patch;
 
-import java.util.Optional;
-import java.util.stream.Stream;
-
 import dev.marmot.sqlite.RowEvent;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.file.codec.ChangeSetCodec;
@@ -16,7 +13,9 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.ObjLongConsumer;
+import java.util.stream.Stream;
 
 /**
  * The stored history of a mirror. A row without a kind holds the inverses of one change set.
@@ -108,7 +107,8 @@ public final class RowEvents {
   }
 
   /**
-   * @param remains the whole row that the event deletes, or nothing; it is stored behind the outline
+   * @param remains the whole row that the event deletes, or nothing; it is stored behind the
+   *     outline
    */
   public void add(RowEvent event, List<RowImage> remains) throws SQLException {
     add.bind(1, event.position())
@@ -117,7 +117,10 @@ public final class RowEvents {
         .bind(4, Sql.fold(event.before().table()))
         .bind(5, event.before().keyHash())
         .bind(6, event.after().keyHash())
-        .bind(7, ChangeSetCodec.encode(Stream.concat(Stream.of(event.before()), remains.stream()).toList()))
+        .bind(
+            7,
+            ChangeSetCodec.encode(
+                Stream.concat(Stream.of(event.before()), remains.stream()).toList()))
         .bind(8, ChangeSetCodec.encode(List.of(event.after())))
         .update();
   }

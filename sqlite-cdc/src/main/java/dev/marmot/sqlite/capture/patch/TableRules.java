@@ -1,10 +1,5 @@
 package dev.marmot.sqlite.capture.patch;
 
-import java.util.Map;
-
-import java.util.ArrayList;
-import dev.marmot.sqlite.file.db.Query;
-
 import dev.marmot.sqlite.ColumnGroups;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
@@ -12,6 +7,7 @@ import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.file.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.file.db.CastQuery;
 import dev.marmot.sqlite.file.db.Extensions;
+import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.db.SqliteError;
 import dev.marmot.sqlite.file.db.Statements;
 import dev.marmot.sqlite.file.ddl.TableText;
@@ -21,7 +17,9 @@ import dev.marmot.sqlite.schema.SqlTokens;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -33,8 +31,8 @@ import org.jspecify.annotations.Nullable;
  * table. Confined to the applier thread.
  *
  * <p>The write connection ignores CHECKs, since they may call functions of the application. So a
- * row is tried in an empty copy of its table, which has the same affinities, collations,
- * generated columns and computed indexes.
+ * row is tried in an empty copy of its table, which has the same affinities, collations, generated
+ * columns and computed indexes.
  */
 public final class TableRules implements AutoCloseable {
   private final ColumnTies ties;

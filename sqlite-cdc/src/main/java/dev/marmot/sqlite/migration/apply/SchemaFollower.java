@@ -103,6 +103,13 @@ final class SchemaFollower {
 
     NewestConstraints.note(connection, ordered.alteredSince(known.ordered()), change);
     KnownFile now = adopt(ordered, change);
+    for (MigratedTable table : now.schema().tables().values()) {
+      // A pending change keeps a dropped table here. It comes back only with the rows that it has.
+      if (known.ordered().tables().containsKey(table.id())
+          && !ordered.tables().containsKey(table.id())) {
+        KeptImages.forgetDeferred(connection, table.name());
+      }
+    }
     for (long id : differing) {
       sendAll(now.numbers().getOrDefault(id, 0L));
     }
@@ -151,6 +158,7 @@ final class SchemaFollower {
         if (options.keeps(SchemaRule.UNSEEN_ROWS_ARE_KEPT)
             && known.numbers().getOrDefault(table.id(), 0L) != 0) {
           dropped.keepUnseen(table, next, prepared.unseen().of(table));
+          removed.incomplete().addAll(dropped.incomplete(table, next, prepared.unseen().of(table)));
         }
       }
       for (SearchIndex index : DocumentChanges.onlyIn(known.schema(), next)) {

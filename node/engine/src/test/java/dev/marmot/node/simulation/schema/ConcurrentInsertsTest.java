@@ -66,10 +66,7 @@ final class ConcurrentInsertsTest {
   /** Some are left out in {@link KeyBlocksTest}. */
   static Stream<Rule> rules() {
     Set<Rule> scripted =
-        Set.of(
-            Rule.USED_KEYS_ARE_SKIPPED,
-            Rule.INSTALL_EVICTS,
-            Rule.MOVED_ROWS_ASCEND);
+        Set.of(Rule.USED_KEYS_ARE_SKIPPED, Rule.INSTALL_EVICTS, Rule.MOVED_ROWS_ASCEND);
     return Rule.ofKeyBlocks().stream().filter(rule -> !scripted.contains(rule));
   }
 

@@ -82,6 +82,7 @@ final class MergeScriptsTest {
     read("/merge-rules.txt", scripts);
     read("/row-rules.txt", scripts);
     read("/claim-rules.txt", scripts);
+    read("/migration-rules.txt", scripts);
     return scripts;
   }
 
@@ -208,6 +209,7 @@ final class MergeScriptsTest {
           check(cluster.file(id), words[2]);
         }
       }
+      case "same" -> checkSame(cluster, line.substring("same ".length()));
       case "conflicts" -> {
         cluster.rest();
         assertThat(conflicts(cluster.nodes))
@@ -338,7 +340,7 @@ final class MergeScriptsTest {
     Conflict root =
         node.conflicts().stream()
             .map(LoggedConflict::conflict)
-            .filter(Conflict::isDisplaced)
+            .filter(it -> it.isDisplaced() || it.reason() == Conflict.Reason.DROPPED)
             .findFirst()
             .orElseThrow();
     String[] words = how.split("=| refused: ", -1);
@@ -362,6 +364,13 @@ final class MergeScriptsTest {
                 .collect(Collectors.joining("; ")))
         .as(question)
         .isEqualTo(sides[1].strip());
+  }
+
+  private static void checkSame(MergingCluster cluster, String sql) throws SQLException {
+    cluster.rest();
+    for (int id = 2; id <= 3; id++) {
+      assertThat(Shop.read(cluster.file(id), sql)).isEqualTo(Shop.read(cluster.file(1), sql));
+    }
   }
 
   private static void checkIdentities(MergingCluster cluster) {

@@ -1,10 +1,8 @@
 package dev.marmot.node.simulation.schema;
 
-import java.util.Collections;
+import com.google.common.base.Throwables;
 import com.google.common.collect.HashMultimap;
 import com.google.common.collect.SetMultimap;
-
-import com.google.common.base.Throwables;
 import com.google.common.collect.Sets;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.marmot.sqlite.Conflict;
@@ -17,6 +15,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -37,7 +36,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class RaceTrial implements AutoCloseable {
   private static final int LEAST_ROWS = 5;
-  private static final Set<Conflict.Reason> LOST_INSERT = Set.of(Conflict.Reason.INSERTED_TWICE, Conflict.Reason.DISPLACED);
+  private static final Set<Conflict.Reason> LOST_INSERT =
+      Set.of(Conflict.Reason.INSERTED_TWICE, Conflict.Reason.DISPLACED);
 
   private final List<RaceTable> tables = new ArrayList<>();
 
@@ -349,7 +349,8 @@ final class RaceTrial implements AutoCloseable {
   private void judgeFirstClaims(Map<String, Row> after, List<Conflict> entries) {
     Set<String> lost =
         entries.stream()
-            .filter(it -> LOST_INSERT.contains(it.reason()) && !whole.containsKey(it.losing().table()))
+            .filter(
+                it -> LOST_INSERT.contains(it.reason()) && !whole.containsKey(it.losing().table()))
             .map(it -> text(it.losing(), "born"))
             .collect(Collectors.toSet());
     after.forEach(

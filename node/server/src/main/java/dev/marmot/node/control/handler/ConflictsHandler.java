@@ -227,9 +227,10 @@ record ConflictsHandler(SqliteReplicaStore store, int self, Supplier<Optional<St
       throw new IllegalArgumentException(
           "a version describes one row; omit it with underWinner or set");
     }
-    if (!conflict.isDisplaced()) {
+    if (!conflict.isDisplaced()
+        && (conflict.reason() != Conflict.Reason.DROPPED || request.getUnderWinner())) {
       throw new IllegalArgumentException(
-          "--under-winner and --set need a DISPLACED or INSERTED_TWICE entry; see `marmot conflicts`");
+          "--under-winner and --set need a DISPLACED or INSERTED_TWICE entry, or --set a DROPPED one; see `marmot conflicts`");
     }
     Restored<UnitRestore.Result> restored =
         store.kept().restore(self).unit(conflict, values(request.getSet()));
