@@ -24,6 +24,7 @@ import java.util.Locale;
  * of many.
  */
 public enum CFunction {
+  CHMOD,
   CLOSE,
   DUP2,
   EXECVP,

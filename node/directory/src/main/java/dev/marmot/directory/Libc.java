@@ -4,8 +4,10 @@ import dev.marmot.libc.CFunction;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
+import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.time.Instant;
 import java.util.Objects;
 
@@ -69,6 +71,19 @@ final class Libc {
   static int openIn(int parent, Path path, int flags) throws IOException {
     return check(
         CFunction.OPENAT.call(parent, Objects.requireNonNull(path.getFileName()), flags), path);
+  }
+
+  /** Follows no link that has taken the place. Java 25 does, even with NOFOLLOW_LINKS. */
+  static void setMode(Path path, int mode) throws IOException {
+    int descriptor = open(path, PATH_ONLY | NO_FOLLOW);
+    try {
+      if (Files.readAttributes(pathOf(descriptor), BasicFileAttributes.class).isSymbolicLink()) {
+        throw new FileSystemException(path.toString(), null, "it is a symbolic link");
+      }
+      check(CFunction.CHMOD.call(pathOf(descriptor), mode), path);
+    } finally {
+      close(descriptor);
+    }
   }
 
   static void setModified(Path path, Instant time) throws IOException {

@@ -2,7 +2,6 @@ package dev.marmot.directory;
 
 import dev.marmot.proto.v1.FileEntry;
 import java.io.IOException;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -16,6 +15,7 @@ import org.slf4j.LoggerFactory;
 /** Gives paths the owner, the permissions and the time of their entries. Stateless. */
 final class Metadata {
   private static final Logger log = LoggerFactory.getLogger(Metadata.class);
+  private static final boolean LINUX = System.getProperty("os.name").equals("Linux");
 
   private Metadata() {}
 
@@ -28,7 +28,7 @@ final class Metadata {
           entry.getSpecialMode() & FileStat.SPECIAL);
     } else if (FileBlocks.hasContent(entry)) {
       Instant time = Instant.ofEpochSecond(0, entry.getModifiedNanos());
-      if (time.isBefore(Instant.EPOCH) && System.getProperty("os.name").equals("Linux")) {
+      if (time.isBefore(Instant.EPOCH) && LINUX) {
         Libc.setModified(place, time); // Java would set 1970
       } else {
         Files.getFileAttributeView(place, BasicFileAttributeView.class, LinkOption.NOFOLLOW_LINKS)
@@ -58,12 +58,11 @@ final class Metadata {
     chmod(place, mode & 0777);
   }
 
-  /** Follows no link that has taken the place. Java has to open the file for that. */
   private static void chmod(Path place, int mode) throws IOException {
-    try {
+    if (LINUX) {
+      Libc.setMode(place, mode);
+    } else {
       Files.setAttribute(place, "unix:mode", mode, LinkOption.NOFOLLOW_LINKS);
-    } catch (AccessDeniedException e) { // so this is not root, and can change only its own files
-      Files.setAttribute(place, "unix:mode", mode);
     }
   }
 }

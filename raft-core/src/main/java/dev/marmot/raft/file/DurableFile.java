@@ -5,13 +5,16 @@ import com.google.protobuf.Parser;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.SecureDirectoryStream;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Optional;
 import java.util.Set;
@@ -84,7 +87,17 @@ public final class DurableFile {
       view.setGroup(before.group());
     }
     if (view.readAttributes().group().equals(before.group())) {
-      view.setPermissions(before.permissions());
+      setPermissions(next, before.permissions());
+    }
+  }
+
+  /** Follows no link that has taken the file's place. A path's own view does in Java 25. */
+  static void setPermissions(Path file, Set<PosixFilePermission> permissions) throws IOException {
+    try (DirectoryStream<Path> directory = Files.newDirectoryStream(file.resolveSibling("."))) {
+      ((SecureDirectoryStream<Path>) directory)
+          .getFileAttributeView(
+              file.getFileName(), PosixFileAttributeView.class, LinkOption.NOFOLLOW_LINKS)
+          .setPermissions(permissions);
     }
   }
 }
