@@ -39,7 +39,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         """With SQLite's default settings. An empty body closes a kept connection."""
         name, _, kept = Path(self.path).name.partition("?")
         script = self.rfile.read(int(self.headers["Content-Length"])).decode()
-        db = KEPT.pop(self.path, None) or sqlite3.connect(name, 60, isolation_level=None, check_same_thread=False)
+        db = KEPT.pop(self.path, None) or sqlite3.connect(
+            name, timeout=60, isolation_level=None, check_same_thread=False)
         with contextlib.nullcontext(KEPT.setdefault(self.path, db)) if kept and script else contextlib.closing(db):
             for statement in script.split(";"):
                 db.execute(statement).fetchall()

@@ -36,7 +36,7 @@ def _multipart(fields: dict[str, str], name: str, content: bytes) -> tuple[bytes
 
 
 def _column(database: Path, query: str) -> set[str]:
-    with contextlib.closing(sqlite3.connect(database, 60)) as db:
+    with contextlib.closing(sqlite3.connect(database, timeout=60)) as db:
         if (verdict := db.execute("PRAGMA quick_check").fetchone()[0]) != "ok":
             raise RuntimeError(f"{database} is damaged: {verdict}")
         return {value for (value,) in db.execute(query)}
@@ -111,5 +111,5 @@ class Fossil:
     @staticmethod
     def content(data: Path, name: str) -> bytes:
         """Of an upload."""
-        with contextlib.closing(sqlite3.connect(data / "site.fossil", 60)) as db:
+        with contextlib.closing(sqlite3.connect(data / "site.fossil", timeout=60)) as db:
             return bytes(db.execute("SELECT file FROM chat WHERE xmsg = ?", [name]).fetchone()[0])

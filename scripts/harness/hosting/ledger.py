@@ -9,7 +9,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
     """Opens the database for each request."""
 
     def _answer(self, statement: str, *values: str) -> None:
-        with contextlib.closing(sqlite3.connect(sys.argv[1], 30, isolation_level=None)) as db:
+        with contextlib.closing(sqlite3.connect(sys.argv[1], timeout=30, isolation_level=None)) as db:
             body = " ".join(word for word, in db.execute(statement, values)).encode()
         self.send_response(200)
         self.send_header("Content-Length", str(len(body)))

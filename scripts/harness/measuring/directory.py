@@ -66,7 +66,7 @@ def _kept_connection(site: Site, _: int) -> None:
     _journal(host, "WAL")
 
     def outside(name: str, script: str) -> None:
-        with contextlib.closing(sqlite3.connect(host.data / name, 60)) as db:
+        with contextlib.closing(sqlite3.connect(host.data / name, timeout=60)) as db:
             db.executescript(script)
     others: dict[str, Callable[[str], object]] = {
         "a bulk writer": lambda name: _sql(host, name + "?bulk", BULK),

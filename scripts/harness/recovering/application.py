@@ -19,7 +19,7 @@ NOTES, FILES = 300, 20
 def perform(data: Path, with_files: bool, action: str, word: str = "") -> list[int]:
     """Adds the notes of a word, deletes them, or also changes the schema. Returns the new ids."""
     ids: list[int] = []
-    with contextlib.closing(sqlite3.connect(data / "shop.db", 60, isolation_level=None)) as db:
+    with contextlib.closing(sqlite3.connect(data / "shop.db", timeout=60, isolation_level=None)) as db:
         db.execute("BEGIN IMMEDIATE")
         if action == "add":
             ids = [db.execute("INSERT INTO notes(word) VALUES(?) RETURNING id", (f"{word}.{number}",)).fetchone()[0]
@@ -42,7 +42,7 @@ def perform(data: Path, with_files: bool, action: str, word: str = "") -> list[i
 
 def page(data: Path) -> str:
     """Without the ids, which differ when all nodes write."""
-    with contextlib.closing(sqlite3.connect(data / "shop.db", 60, isolation_level=None)) as db:
+    with contextlib.closing(sqlite3.connect(data / "shop.db", timeout=60, isolation_level=None)) as db:
         db.execute("BEGIN")
         rows = [db.execute(query).fetchall() for query in (
             "SELECT name FROM pragma_table_info('tags')", "SELECT tag, count(*) FROM tags GROUP BY 1",

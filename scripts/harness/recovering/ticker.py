@@ -15,7 +15,7 @@ def main(database: str, journal: str) -> None:
         while True:
             time.sleep(0.02)
             try:
-                with contextlib.closing(sqlite3.connect(database, 60, isolation_level=None)) as db:
+                with contextlib.closing(sqlite3.connect(database, timeout=60, isolation_level=None)) as db:
                     tick = (run, number, time.monotonic_ns())
                     db.execute("INSERT INTO tick VALUES(?, ?, ?)", tick)
             except sqlite3.DatabaseError as e:  # as on a standby

@@ -19,7 +19,7 @@ def require(holds: object, state: str) -> None:
 
 def _read_only(path: Path | str) -> contextlib.closing[sqlite3.Connection]:
     """Such a connection leaves the write-ahead log as it is, even if it is the last one to close."""
-    return contextlib.closing(sqlite3.connect(f"{Path(path).as_uri()}?mode=ro", 60, uri=True))
+    return contextlib.closing(sqlite3.connect(f"{Path(path).as_uri()}?mode=ro", timeout=60, uri=True))
 
 
 def value(path: Path | str, sql: str) -> Any:

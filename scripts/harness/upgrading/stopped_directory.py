@@ -39,7 +39,7 @@ def _change(root: Path) -> None:
 def _unapplied(primary: Node, standby: Node) -> Iterator[None]:
     """The standby receives the cuts of the block, cannot write them to its manifest, and is killed."""
     manifest, logs = node_directory(standby) / "manifest.db", StoredLogs(primary)
-    with keeping_wals([manifest]), contextlib.closing(sqlite3.connect(manifest, 60)) as db:
+    with keeping_wals([manifest]), contextlib.closing(sqlite3.connect(manifest, timeout=60)) as db:
         db.execute("BEGIN IMMEDIATE")
         yield
         primary.ask("/api/v1/position", 60)

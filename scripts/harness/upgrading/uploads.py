@@ -13,7 +13,8 @@ class Uploads:
 
     def __init__(self, root: Path) -> None:
         self.root = root
-        self.databases = [sqlite3.connect(root / f"{mode}.db", 60, isolation_level=None) for mode in JOURNAL_MODES]
+        self.databases = [sqlite3.connect(root / f"{mode}.db", timeout=60, isolation_level=None)
+                          for mode in JOURNAL_MODES]
         for db, mode in zip(self.databases, JOURNAL_MODES):
             db.executescript(f"PRAGMA journal_mode={mode}; CREATE TABLE IF NOT EXISTS upload(path TEXT PRIMARY KEY)")
 

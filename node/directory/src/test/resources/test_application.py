@@ -63,7 +63,8 @@ class Database:
     def run(self, script, step=0):
         """Now and then it also rolls back, vacuums, checkpoints or closes."""
         if not self.connection:
-            self.connection = sqlite3.connect(f"file:{self.name}?vfs={self.vfs}", 0, isolation_level=None, uri=True)
+            self.connection = sqlite3.connect(
+                f"file:{self.name}?vfs={self.vfs}", timeout=0, isolation_level=None, uri=True)
             self.connection.executescript(
                 f"PRAGMA locking_mode={self.locking}; {self.settings} PRAGMA journal_mode={self.journal}")
         self.connection.executescript(script)

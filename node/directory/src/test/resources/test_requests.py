@@ -43,7 +43,7 @@ with open(sys.argv[3], "r+b") as progress:
 
 def connect(path=NAME):
     """An encrypted file keeps its header readable. A padded one grows in steps."""
-    db = sqlite3.connect(path, 600, isolation_level=None)
+    db = sqlite3.connect(path, timeout=600, isolation_level=None)
     if ENCRYPTED:
         db.executescript(f"""PRAGMA key="x'{'ab' * 48}'"; PRAGMA cipher_plaintext_header_size=32;
             PRAGMA cipher_page_size={PAGE_SIZE}""")
