@@ -1,10 +1,12 @@
 package dev.marmot.sqlite.apply;
 
+import com.google.common.collect.MapMaker;
 import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.db.SqliteError;
 import dev.marmot.sqlite.file.db.Statements;
 import dev.marmot.sqlite.file.document.DeleteFlags;
 import dev.marmot.sqlite.schema.Sql;
+import dev.marmot.sqlite.schema.SqlTokens;
 import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.schema.TableSchema.UserTrigger;
 import java.sql.Connection;
@@ -16,8 +18,10 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,6 +45,11 @@ public final class TriggerSuspension {
   private final List<Trigger> dropped = new ArrayList<>();
   private final Set<String> pastIndex = new HashSet<>();
   private final Map<String, Passed> passedIndexes = new ConcurrentHashMap<>();
+
+  /** By identity, so each version of a table is probed once. */
+  private final Map<TableSchema, Optional<SQLException>> missingTokenizers =
+      new MapMaker().weakKeys().makeMap();
+
   private final DeleteFlags flags;
   private boolean changed;
 
@@ -119,6 +128,15 @@ public final class TriggerSuspension {
    * past it. What SQLite refuses without those triggers too, it refuses for the row's own sake.
    */
   public int write(TableSchema table, RowWrite write) throws SQLException {
+    if (!table.userTriggers().isEmpty() && keepsIndex(table)) {
+      if (!missingTokenizers.containsKey(table)) {
+        missingTokenizers.put(table, missingTokenizer(table));
+      }
+      Optional<SQLException> missing = missingTokenizers.getOrDefault(table, Optional.empty());
+      if (missing.isPresent()) {
+        return pastIndex(table, write, missing.get(), true);
+      }
+    }
     try {
       return write.run();
     } catch (SQLException e) {
@@ -128,6 +146,37 @@ public final class TriggerSuspension {
       }
       return pastIndex(table, write, e, lasting);
     }
+  }
+
+  /** A write to an FTS5 index without its tokenizer would make the whole transaction fail. */
+  private Optional<SQLException> missingTokenizer(TableSchema table) throws SQLException {
+    Set<String> named =
+        table.userTriggers().stream()
+            .flatMap(trigger -> SqlTokens.of(trigger.sql()).stream())
+            .map(token -> Sql.fold(token.value()))
+            .collect(Collectors.toSet());
+    List<String> indexes = new ArrayList<>();
+    try (Query query =
+        new Query(
+            connection,
+            "SELECT name FROM main.sqlite_master WHERE sql LIKE 'CREATE VIRTUAL%fts5%tokenize%'")) {
+      query.forEach(row -> indexes.add(row.text(0)));
+    }
+    indexes.removeIf(name -> !named.contains(Sql.fold(name)));
+    for (String index : indexes) {
+      try {
+        Statements.execute(
+            connection,
+            "SELECT 1 FROM main.%1$s WHERE %1$s MATCH '\"\"'".formatted(Sql.quote(index)));
+      } catch (SQLException e) {
+        if (SqliteError.lacksExtension(e)) {
+          return Optional.of(e);
+        } else if (!SqliteError.isStatementFault(e) && !SqliteError.isDamagedIndex(e)) {
+          throw e;
+        }
+      }
+    }
+    return Optional.empty();
   }
 
   private boolean keepsIndex(TableSchema table) {

@@ -37,7 +37,12 @@ public final class SqliteError {
 
   /** Whether the statement needs something that only the application's SQLite has. */
   public static boolean lacksExtension(SQLException e) {
-    return Stream.of("no such function", "no such module", "no such tokenizer", "unknown tokenizer")
+    return Stream.of(
+            "no such function",
+            "no such module",
+            "no such tokenizer",
+            "unknown tokenizer",
+            "fts5 tokenizer error")
         .anyMatch(reason(e)::contains);
   }
 
