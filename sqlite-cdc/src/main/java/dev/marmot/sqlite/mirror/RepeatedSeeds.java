@@ -59,12 +59,12 @@ final class RepeatedSeeds {
         && !row.values().isEmpty()
         && !row.edit().isPatch()
         && row.key().size() == 1
-        && isGenerated(row.key().getFirst());
+        && isGenerated(row);
   }
 
-  private static boolean isGenerated(SqliteValue key) {
-    return switch (key) {
-      case SqliteValue.Int _ -> true;
+  private static boolean isGenerated(RowImage row) {
+    return switch (row.key().getFirst()) {
+      case SqliteValue.Int _ -> row.movable();
       case SqliteValue.Text text ->
           UUID.matcher(new String(text.bytes(), StandardCharsets.ISO_8859_1)).matches();
       case SqliteValue.Blob blob -> blob.bytes().length == UUID_BYTES;

@@ -81,16 +81,16 @@ class ConflictsIT {
     cluster.node(2).start();
     cluster.awaitReady();
     cluster.assertEqual();
-    assertThat(Tools.sqlite(cluster.node(3).database(), "SELECT v FROM t;")).isEqualTo("from two");
+    assertThat(Tools.sqlite(cluster.node(3).database(), "SELECT v FROM t;")).isEqualTo("from one");
     for (NodeProcess node : cluster.nodes()) {
       assertThat(marmot(node, "conflicts", "--json").lines())
           .as("conflicts of node %d", node.id())
           .singleElement()
           .asString()
           .contains("\"table\":\"t\"")
-          .contains("\"value\":\"from one\"")
+          .contains("\"value\":\"from two\"")
           .contains("\"reason\":\"INSERTED_TWICE\"")
-          .contains("\"losingOrigin\":1,\"winningOrigin\":2");
+          .contains("\"losingOrigin\":2,\"winningOrigin\":1");
     }
   }
 

@@ -36,9 +36,9 @@ class InsertedTwiceTest {
       }
 
       for (Side side : List.of(one, two)) {
-        assertThat(side.query("SELECT * FROM t")).isEqualTo("1|of two");
+        assertThat(side.query("SELECT * FROM t")).isEqualTo("1|of one");
         assertThat(reasons(side)).containsExactly(Reason.INSERTED_TWICE);
-        assertThat(side.conflicts().get(0).conflict().losingOrigin()).isEqualTo(1);
+        assertThat(side.conflicts().get(0).conflict().losingOrigin()).isEqualTo(2);
       }
     }
   }
@@ -55,7 +55,7 @@ class InsertedTwiceTest {
     assertThat(updatedThere("DELETE FROM t WHERE id=1", "INSERT INTO t VALUES(1,'here')"))
         .isEqualTo(Reason.OVERWRITTEN);
     assertThat(reasonAfter("INSERT INTO t VALUES(3,'there')", "UPDATE t SET id=3"))
-        .isEqualTo(Reason.OVERWRITTEN);
+        .isEqualTo(Reason.UNDONE);
   }
 
   private Reason updatedThere(String... here) throws SQLException, IOException {

@@ -70,7 +70,7 @@ class KeepBothTest {
       order(one, first, both);
       order(two, second, both);
 
-      assertSame(both, "SELECT id,v FROM setup", "1|later");
+      assertSame(both, "SELECT id,v FROM setup", "1|earlier");
     }
   }
 
@@ -137,7 +137,7 @@ class KeepBothTest {
   }
 
   @Test
-  void keyThatTheApplicationGives_staysWithTheRowThatIsOrderedLast() throws SQLException {
+  void keyThatTheApplicationGives_staysWithTheRowThatIsOrderedFirst() throws SQLException {
     try (Side one = open(1, SHOP);
         Side two = open(2, SHOP)) {
       List<Side> both = List.of(one, two);
@@ -148,7 +148,7 @@ class KeepBothTest {
       order(one, first, both);
       order(two, second, both);
 
-      assertSame(both, "SELECT id,customer FROM orders", "7|Bob");
+      assertSame(both, "SELECT id,customer FROM orders", "7|Ann");
       assertThat(one.conflicts())
           .extracting(logged -> logged.conflict().reason())
           .containsExactly(Reason.INSERTED_TWICE);
@@ -174,7 +174,7 @@ class KeepBothTest {
 
   /** Nothing can have the new key, unless an application gave it to a row of its own. */
   @Test
-  void newKeyThatIsTaken_theRowThereIsInTheConflictLog() throws SQLException {
+  void newKeyThatIsTaken_theMovedRowIsInTheConflictLog() throws SQLException {
     try (Side one = open(1, SHOP);
         Side two = open(2, SHOP)) {
       List<Side> both = List.of(one, two);
@@ -187,7 +187,7 @@ class KeepBothTest {
       order(one, one.capture(), both);
       order(two, second, both);
 
-      assertSame(both, "SELECT id,customer FROM orders", "1|Ann 1000000000|Bob");
+      assertSame(both, "SELECT id,customer FROM orders", "1|Ann 1000000000|in the way");
       for (Side side : both) {
         assertThat(side.conflicts())
             .extracting(logged -> logged.conflict().reason())
@@ -338,10 +338,10 @@ class KeepBothTest {
       order(one, first, both);
       order(two, second, both);
 
-      assertSame(both, "SELECT name,what FROM tags JOIN tagged ON tag=id", "old|hat");
+      assertSame(both, "SELECT name,what FROM tags LEFT JOIN tagged ON tag=id", "new|null");
       assertThat(one.conflicts())
           .extracting(logged -> logged.conflict().reason())
-          .containsExactly(Reason.INSERTED_TWICE);
+          .containsExactly(Reason.INSERTED_TWICE, Reason.ORPHANED);
     }
   }
 }

@@ -111,7 +111,10 @@ class LaggingNodeTest {
     assertThat(lost(one)).containsExactly("2 OVERWRITTEN 9");
   }
 
-  /** The oracle is a node whose window forgets nothing. */
+  /**
+   * The oracle is a node whose window forgets nothing. Where rows merge, they exist beforehand:
+   * only the history tells that an update means an insert which has lost its key.
+   */
   @ParameterizedTest
   @ValueSource(strings = {"merge", "overwrite"})
   void randomLags_logWhatAnUnlimitedWindowLogs(String rule) throws Exception {
@@ -122,6 +125,15 @@ class LaggingNodeTest {
     Side.declare(rule + " t", sides);
     List<Ordered> order = new ArrayList<>();
     long[] sent = new long[writers.size()];
+    if (rule.equals("merge")) {
+      Side first = writers.getFirst();
+      first.run(
+          "WITH n(i) AS (SELECT 0 UNION ALL SELECT i+1 FROM n WHERE i<39) INSERT INTO t SELECT i,-1 FROM n");
+      Ordered rows = new Ordered(first, first.capture());
+      sent[0] = rows.changes().maxSeq();
+      order.add(rows);
+      sides.forEach(rows::applyTo);
+    }
     for (int step = 0; step < 300; step++) {
       int node = random.nextInt(writers.size());
       Side writer = writers.get(node);

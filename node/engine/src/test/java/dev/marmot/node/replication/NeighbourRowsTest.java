@@ -65,7 +65,7 @@ class NeighbourRowsTest {
   }
 
   @Test
-  void rowUnderTheSameKey_givesWayIfItIsOrdered_andStaysIfItIsPending() throws SQLException {
+  void rowUnderTheSameKey_staysIfItIsOrdered_andWhileItIsPending() throws SQLException {
     try (Side one = Side.open(directory, 1, TABLE);
         Side two = Side.open(directory, 2, TABLE)) {
       one.run(hundred("'one'"));
@@ -73,7 +73,8 @@ class NeighbourRowsTest {
       two.publish(one);
       two.run("INSERT INTO t VALUES(60, 'pending')");
       one.publish(two);
-      assertThat(two.query("SELECT id, v FROM t WHERE v <> 'one'")).isEqualTo("60|pending");
+      assertThat(two.query("SELECT id, v FROM t WHERE v <> 'one'"))
+          .isEqualTo("30|ordered 60|pending");
       assertThat(two.query("SELECT count(*) FROM t")).isEqualTo("100");
       assertThat(two.conflicts()).hasSize(1);
     }

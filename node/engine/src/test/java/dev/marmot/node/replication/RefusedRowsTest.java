@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.marmot.sqlite.CapturedChanges;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -61,6 +62,7 @@ class RefusedRowsTest {
   void refusedRowUnderAPendingOne_isNotHeld() throws SQLException {
     try (Side one = Side.open(directory, 1, TABLE);
         Side two = Side.open(directory, 2, TABLE, INDEX)) {
+      Side.declare("overwrite t", List.of(one, two));
       two.run("INSERT INTO t VALUES(1,'a','{}')");
       one.run("INSERT INTO t VALUES(1,'b','no json')");
       one.publish(two);

@@ -184,7 +184,9 @@ public final class RowEdits {
       return row.numbered(true, row.ownership()).edited(Edit.INSERT, row.over());
     }
     if (reinserted || before.tombstone()) {
-      return reinserted ? row.edited(Edit.INSERT, over) : insert(row.inserted(true), history, over);
+      // A shadowed row can stand as a tombstone, and a reused rowid makes its row movable.
+      RowImage fresh = row.over() || row.shape().rowidKey() ? row : row.inserted(true);
+      return reinserted ? row.edited(Edit.INSERT, over) : insert(fresh, history, over);
     }
     RowImage patch =
         row.edited(

@@ -21,12 +21,12 @@ class RowEventsTest {
     try (Connection mirror = DriverManager.getConnection("jdbc:sqlite::memory:")) {
       RowEvents.create(mirror);
       RowEvents events = new RowEvents(mirror);
-      events.add(move(1, 7, 8));
-      events.add(move(2, 8, 7));
-      events.add(move(3, 7, 9));
-      events.add(move(4, 5, 6));
-      events.add(move(5, 9, 7));
-      events.add(move(6, 7, 7));
+      events.add(move(1, 7, 8), List.of());
+      events.add(move(2, 8, 7), List.of());
+      events.add(move(3, 7, 9), List.of());
+      events.add(move(4, 5, 6), List.of());
+      events.add(move(5, 9, 7), List.of());
+      events.add(move(6, 7, 7), List.of());
       Statements.execute(mirror, "UPDATE __marmot__event SET before=x'ff' WHERE position<=2");
 
       assertThat(events.ofKey(7, 2)).extracting(RowEvent::position).containsExactly(3L, 5L, 6L);

@@ -234,7 +234,7 @@ class DoctorTest {
         .anyMatch(w -> w.startsWith("table doc: its trigger doc_n counts in v: where two nodes"));
     assertThat(whats(report, Level.NOTE))
         .anyMatch(w -> w.startsWith("table nokey: it declares no primary key: rows that nodes"))
-        .anyMatch(w -> w.startsWith("table doc: the application chooses its keys: rows that two"))
+        .anyMatch(w -> w.startsWith("table doc: the application chooses its keys: of two rows"))
         .anyMatch(w -> w.startsWith("table auto: with several writers its keys come from separate"))
         .anyMatch(w -> w.startsWith("table chosen: with several writers its keys come from"))
         .anyMatch(w -> w.startsWith("table gen: where two nodes give its UNIQUE columns the same"))

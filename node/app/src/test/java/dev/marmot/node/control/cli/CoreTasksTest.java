@@ -167,7 +167,8 @@ class CoreTasksTest {
           .isEqualTo("aann ccy eann");
       assertThat(on(id, "conflicts"))
           .contains("'bob'", "k='b'", "'dee'", "k='d'", "'two'")
-          .hasLineCount(6);
+          .hasLineCount(8)
+          .contains("entry 3 took 1 dependent rows");
     }
   }
 

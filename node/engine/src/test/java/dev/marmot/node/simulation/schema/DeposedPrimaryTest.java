@@ -138,11 +138,11 @@ final class DeposedPrimaryTest {
   }
 
   @Test
-  void withoutItsRule_theUnsentUserOverwritesTheNewOne() throws SQLException {
+  void withoutItsRule_anUnsentUserArrives() throws SQLException {
     start(true, Set.of(Rule.FENCED_NODE_STOPS));
     failOver(true);
 
-    assertThat(rows(2)).contains("2:unsent");
+    assertThat(rows(2)).contains("3:too");
   }
 
   /** Node 1's application updates an unsent user between the two steps of the rollback. */

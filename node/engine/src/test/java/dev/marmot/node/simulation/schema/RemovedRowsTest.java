@@ -39,7 +39,8 @@ final class RemovedRowsTest {
           1 | 1 INSERT INTO item VALUES(8,9,'a') / 2 INSERT INTO item VALUES(9,9,'b') / 2 REPLACE INTO item VALUES(9,9,'c')
           0 | 1 INSERT INTO item VALUES(8,9,'a') / 2 INSERT INTO item VALUES(9,9,'b') / 2 DELETE FROM item WHERE id=9; INSERT INTO item VALUES(9,10,'b')
           2 | 1 INSERT INTO item VALUES(9,7,'a') / 2 INSERT INTO item VALUES(9,8,'b') / 3 INSERT INTO item VALUES(9,9,'c')
-          1 | 1 DELETE FROM item WHERE id=1 / 2 INSERT INTO part VALUES(1,1,'a') / 2 UPDATE part SET note='b' / 2 REPLACE INTO part VALUES(1,1,'c')
+          0 | 1 DELETE FROM item WHERE id=1 / 2 INSERT INTO part VALUES(1,1,'a')
+          1 | 1 INSERT INTO part VALUES(5,1,'x') / 1 DELETE FROM part; DELETE FROM item WHERE id=1 / 2 INSERT INTO part VALUES(1,1,'a') / 2 UPDATE part SET note='b' / 2 REPLACE INTO part VALUES(1,1,'c')
           """)
   void warning_countsTheRowsThatAreGone(int gone, String steps) throws Exception {
     try (MergingCluster cluster =

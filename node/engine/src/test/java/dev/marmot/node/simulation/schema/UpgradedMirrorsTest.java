@@ -127,7 +127,10 @@ final class UpgradedMirrorsTest {
 
       assertThat(cluster.converged(List.of("parent", "child")))
           .containsExactly(
-              List.of("parent", "1", ""), List.of("parent", "3", ""), List.of("child", "1", "1"));
+              List.of("parent", "1", ""),
+              List.of("parent", "2", ""),
+              List.of("parent", "3", ""),
+              List.of("child", "1", "2"));
     }
   }
 
