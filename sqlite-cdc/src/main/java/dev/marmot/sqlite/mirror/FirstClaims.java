@@ -39,8 +39,10 @@ record FirstClaims(
       draft.fit().enqueue(change);
     } else if (!contended || !change.claims(collision)) {
       draft.fit().hold(change, Held.CONTESTED);
-    } else if (overwrites(change, other)) {
-      draft.displace(draft.of(other), changes.origin(), Optional.empty());
+    } else if (replaces(change, collision)) {
+      Reason reason =
+          tx.merging().overwrites(other.table()) ? Reason.DISPLACED : Reason.OVERWRITTEN;
+      draft.displace(draft.of(other), reason, changes.origin(), Optional.empty());
       draft.fit().enqueue(change);
     } else if (change.isNew() || !tx.merging().keeps(MergeRule.FIRST_CLAIM_WINS)) {
       boolean twice =
@@ -56,13 +58,18 @@ record FirstClaims(
     }
   }
 
-  /** Under the rule {@code overwrite}, the later of two different new rows keeps the value. */
-  private boolean overwrites(Change change, RowImage other) {
+  /**
+   * The later of two different new rows keeps the value under the rule {@code overwrite}, and where
+   * it replaces an older row with that value.
+   */
+  private boolean replaces(Change change, Collision collision) {
     MergeTarget target = tx.merging();
-    return target.overwrites(other.table())
-        && draft.asInsert(change).isPresent()
+    RowImage other = collision.other();
+    return draft.asInsert(change).isPresent()
         && draft.fit().under(other).isEmpty()
         && history.isNew(other)
+        && (target.overwrites(other.table())
+            || (!collision.inKey() && history.isVacated(change.row(), collision.columns())))
         && !target.areDuplicates(change.row(), other);
   }
 

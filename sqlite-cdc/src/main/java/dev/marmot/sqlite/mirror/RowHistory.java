@@ -2,6 +2,7 @@ package dev.marmot.sqlite.mirror;
 
 import dev.marmot.sqlite.ChangeSet;
 import dev.marmot.sqlite.ColumnGroups;
+import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.RowEvent;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
@@ -20,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongFunction;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -41,6 +43,9 @@ public final class RowHistory {
   private final long seen;
 
   private final Map<String, List<RowEvent>> byTable = new HashMap<>();
+
+  /** By table and columns, the values of {@link #isVacated}. */
+  private final Map<List<Object>, Set<List<SqliteValue>>> vacated = new HashMap<>();
 
   RowHistory(ApplyTransaction tx, WriterWindow window, Applying applying) {
     this.tx = tx;
@@ -157,6 +162,24 @@ public final class RowHistory {
   boolean isRemoved(RowEvent event) {
     RowEvent last = last(event);
     return last.after().tombstone() && last.file() == 0;
+  }
+
+  /**
+   * Whether the change set deletes a row with these UNIQUE values, which another node has deleted
+   * too. A claim that its origin has lost does not count.
+   */
+  boolean isVacated(RowImage row, List<Integer> columns) {
+    return vacated
+        .computeIfAbsent(
+            List.of(row.table(), columns),
+            _ ->
+                changes.rows().stream()
+                    .filter(it -> it.table().equals(row.table()) && it.edit().equals(Edit.DELETE))
+                    .flatMap(it -> departure(it).stream())
+                    .filter(it -> it.kind() == RowEvent.Kind.CHANGED && it.after().tombstone())
+                    .map(it -> columns.stream().map(it.before().values()::get).toList())
+                    .collect(Collectors.toSet()))
+        .contains(columns.stream().map(row.values()::get).toList());
   }
 
   /** Whether the origin's row was deleted, and is back under the same key. */

@@ -107,6 +107,8 @@ public final class RowEvents {
   }
 
   /**
+   * Stores an event.
+   *
    * @param remains the whole row that the event deletes, or nothing; it is stored behind the
    *     outline
    */
