@@ -468,18 +468,20 @@ final class KeyBlocksTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"in flight", "stopped", "changed again"})
-  void suppliedKey_insertedTwice_takesTheEarlierChildrenToTheConflictLog(String how)
+  void suppliedKey_insertedTwice_takesTheLaterChildrenToTheConflictLog(String how)
       throws SQLException {
     start();
     insertTwice(how);
+    List<String> line = List.of(how.equals("changed again") ? "anne" : "ann", "ann");
     for (int node = 1; node <= 3; node++) {
-      assertThat(Shop.read(trial.file(node), OWNERS))
-          .containsExactly(List.of("bob", "bob"), List.of("bob", "bob"));
+      assertThat(Shop.read(trial.file(node), OWNERS)).containsExactly(line, line);
       assertThat(Shop.read(trial.file(node), "PRAGMA foreign_key_check")).isEmpty();
     }
     assertThat(trial.node(3).conflicts())
         .filteredOn(it -> it.conflict().reason() == Conflict.Reason.ORPHANED)
-        .hasSize(3);
+        .hasSize(2);
+    assertThat(Shop.read(trial.file(3), "SELECT v FROM line WHERE k IS NULL"))
+        .containsExactly(List.of("bob"), List.of("bob"));
   }
 
   private void insertTwice(String how) throws SQLException {
@@ -511,7 +513,7 @@ final class KeyBlocksTest {
     trial.node(2).catchUp();
     trial.rest();
 
-    assertThat(Shop.read(trial.file(3), "SELECT v FROM lone")).containsExactly(List.of("bob"));
+    assertThat(Shop.read(trial.file(3), "SELECT v FROM lone")).containsExactly(List.of("anne"));
   }
 
   @Test
