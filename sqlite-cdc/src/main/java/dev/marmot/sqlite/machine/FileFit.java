@@ -303,7 +303,8 @@ final class FileFit implements Fit.Rules {
     }
     ReplicaRow row = tx.row(parent.get());
     return !mayDiffer(parent.get())
-        || (!(row.pending().isPresent() && target.reinserts(row))
+        || (!(row.pending().isPresent()
+                && (target.reinserts(row) || target.newKey(row).isPresent()))
             && ordered(parent.get())
                 .map(it -> !it.edit().replaces() && reference.names(values, it))
                 .orElse(true));

@@ -496,7 +496,9 @@ public final class Decider {
     return contended
         && (history.isInserted(stored)
             || history.isMisplaced(stored)
-            || (history.isIncomplete(stored) && insert.inserted() && !isOwn(stored)));
+            || (insert.inserted()
+                && (insert.over() || history.isIncomplete(stored))
+                && !isOwn(stored)));
   }
 
   private boolean isOwn(RowImage stored) {

@@ -1,6 +1,7 @@
 package dev.marmot.node.simulation.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import dev.marmot.raft.file.FileTrees;
 import java.io.IOException;
@@ -28,6 +29,16 @@ final class GeneratedRacesTest {
   private static final int RACES = Integer.getInteger("races", 20);
 
   @TempDir Path directory;
+
+  /** A snapshot hides from the history that an insert has not seen the row under its key. */
+  @Test
+  void insertOverADeferredRow_isALaterClaim() throws SQLException {
+    try (RaceTrial trial = new RaceTrial(directory, 207)) {
+      for (int i = 0; i < 20; i++) {
+        assertThatCode(trial::race).doesNotThrowAnyException();
+      }
+    }
+  }
 
   @Test
   void races_keepEveryOldRow_andAllConstraints() throws SQLException, IOException {
