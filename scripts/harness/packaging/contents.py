@@ -8,9 +8,9 @@ import tempfile
 import zipfile
 from pathlib import Path
 
-NATIVE = {"sqlitejdbc": "sqlite", "zstd-jni": "zstd", "jnidispatch": "libffi"}
-FOLDERS = {"x86_64": ("Linux/x86_64/", "linux/amd64/", "linux-x86-64/"),
-           "aarch64": ("Linux/aarch64/", "linux/aarch64/", "linux-aarch64/")}
+NATIVE = {"sqlitejdbc": "sqlite", "zstd-jni": "zstd"}
+FOLDERS = {"x86_64": ("Linux/x86_64/", "linux/amd64/"),
+           "aarch64": ("Linux/aarch64/", "linux/aarch64/")}
 
 
 def run(*words: str | Path) -> str:
@@ -46,7 +46,9 @@ def check_depends(binaries: list[Path], depends: str) -> None:
     lowest = dict(re.findall(r"([\w+.-]+)(?: \(>= ([^)]+)\))?", depends))
     provided = {file.name for file in (*map(Path, run("dpkg", "-L", *lowest).splitlines()), *binaries)}
     require("the set of libraries outside Depends", set(re.findall(r"NEEDED +(\S+)", headers)) - provided, set())
-    glibc = max(re.findall(r"GLIBC_([\d.]+)", headers), key=lambda version: [int(part) for part in version.split(".")])
+    # dpkg-shlibdeps asks for more than the binaries do if symbols have moved between the libraries of glibc.
+    glibc = max([lowest["libc6"], *re.findall(r"GLIBC_([\d.]+)", headers)],
+                key=lambda version: [int(part) for part in version.split(".")])
     require("the lowest libc6 in Depends", lowest["libc6"], glibc)
 
 
