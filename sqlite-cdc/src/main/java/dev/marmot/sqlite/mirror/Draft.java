@@ -248,10 +248,9 @@ public final class Draft {
 
   /** False if a removed row differs from its survivor, and only the rule "follow" links them. */
   boolean isDuplicate(Change change, RowImage survivor) {
-    Conflict displaced = entries(change).get(Reason.DISPLACED);
-    return displaced == null
-        || displaced.isAbsorbed()
-        || target.areEqual(displaced.losing(), survivor);
+    return entries(change).values().stream()
+        .filter(Conflict::isDisplaced)
+        .allMatch(it -> it.isAbsorbed() || target.areEqual(it.losing(), survivor));
   }
 
   /** What the row that had a key before the change set is now. */

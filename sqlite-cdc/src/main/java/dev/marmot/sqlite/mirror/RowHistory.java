@@ -302,6 +302,16 @@ public final class RowHistory {
         .anyMatch(it -> it.kind().isOfOrigin() && Change.moves(it.before(), it.after()));
   }
 
+  /** Whether the row that the origin has under a key is not the mirror's, nor a duplicate of it. */
+  boolean isLostClaim(RowImage key) {
+    return unseen(key)
+        .filter(it -> it.kind().isOfOrigin() && it.kind() != RowEvent.Kind.JOINED)
+        .anyMatch(
+            it ->
+                isUnder(it.before(), key.keyHash())
+                    && (leaves(it) || it.kind() == RowEvent.Kind.FOLLOWED));
+  }
+
   /** Like {@link #isInserted}, but not for an old row that has got another key. */
   boolean isNew(RowImage row) {
     return isInserted(row) && !hasMoved(row);

@@ -64,6 +64,11 @@ final class KeyHistory {
   private long reinsert;
   private long resend;
 
+  /** Whether its newest write is lost, and the last insert that has come right after such a one. */
+  private boolean lost;
+
+  private long afresh;
+
   private long update;
 
   /** The newest UPDATE by which a row has left the key. */
@@ -167,6 +172,8 @@ final class KeyHistory {
       insert = cause.inserted() ? seq : insert;
       reinsert = deleted && !delete ? seq : reinsert;
       deleted = delete;
+      afresh = lost && cause.inserted() ? seq : afresh;
+      lost = false;
     }
     if (effect != ChangeLog.Effect.UNKNOWN) {
       moved = effect == ChangeLog.Effect.MOVED ? seq : moved;
@@ -319,7 +326,8 @@ final class KeyHistory {
     insert = 0;
     reinsert = 0;
     resend = 0;
-
+    lost = true;
+    afresh = 0;
     forgetImages();
   }
 
@@ -412,6 +420,11 @@ final class KeyHistory {
    */
   boolean reinsertsAfter(long maxSeq) {
     return reinsert > covered(maxSeq);
+  }
+
+  /** The same for an insert that follows only lost writes, and so replaces no row of theirs. */
+  boolean insertsAfreshAfter(long maxSeq) {
+    return afresh > covered(maxSeq);
   }
 
   /** The same for any INSERT or REPLACE. */
@@ -509,6 +522,7 @@ final class KeyHistory {
     out.put((byte) (created ? 1 : 0)).put((byte) (deleted ? 1 : 0));
     out.putLong(oldest).putLong(newest).putLong(forgottenUpTo).putLong(insert).putLong(reinsert);
     out.putLong(resend).putLong(update).putLong(moved).putLong(detached);
+    out.putLong(afresh).put((byte) (lost ? 1 : 0));
     sent.forEach(it -> put(out.putLong(it.maxSeq()).putLong(it.upTo()), it.image()));
     return Arrays.copyOf(out.array(), out.position());
   }
@@ -528,6 +542,8 @@ final class KeyHistory {
     history.update = in.getLong();
     history.moved = in.getLong();
     history.detached = in.getLong();
+    history.afresh = in.getLong();
+    history.lost = in.get() != 0;
 
     List<Sent> versions = new ArrayList<>();
     while (in.hasRemaining()) {

@@ -80,6 +80,9 @@ public final class RowEdits {
         edited = row.tombstone() ? row : row.edited(Edit.WHOLE, row.over());
       } else {
         edited = history == null ? whole(row, row.inserted()) : describe(row, history, afterSeq);
+        if (history != null && edited.reusesKey() && !row.shape().rowidKey()) {
+          edited = edited.inserted(history.insertsAfreshAfter(afterSeq));
+        }
       }
       if (history != null && edited.edit().kind() != Edit.Kind.NONE) {
         rekeyed |= history.wasLeftAfter(afterSeq);

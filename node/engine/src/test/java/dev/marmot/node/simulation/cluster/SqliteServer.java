@@ -88,7 +88,9 @@ final class SqliteServer implements Interrupted.Listener {
         Workload.COUNTER_COLUMNS.stream()
             .map(it -> "counter " + it)
             .collect(Collectors.joining("; "));
-    MergePolicy.MERGE.changed(PolicyRule.parse(counters), List.of()).saveAsFirst(file);
+    // Under that rule a move to a deleted folder is undone, and otherwise the delete is.
+    String rules = counters + (mix.seed() % 2 == 0 ? "; cascade project" : "");
+    MergePolicy.MERGE.changed(PolicyRule.parse(rules), List.of()).saveAsFirst(file);
   }
 
   boolean isUp() {

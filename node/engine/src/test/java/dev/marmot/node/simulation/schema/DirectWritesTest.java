@@ -239,7 +239,6 @@ class DirectWritesTest {
     trial.node(1).store().sendDocuments(false);
     trial.step(1, "DELETE FROM f WHERE rowid=1; INSERT INTO p(a) VALUES(1)");
     assertThat(trial.read(2, TEXTS)).hasSize(2);
-    assertThat(trial.node(1).store().warnings()).singleElement().asString().startsWith("table f ");
 
     trial.node(1).store().sendDocuments(true);
     trial.rest();

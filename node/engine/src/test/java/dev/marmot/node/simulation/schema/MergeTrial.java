@@ -291,8 +291,8 @@ final class MergeTrial {
   }
 
   /**
-   * One server would have refused one of two statements that displace or orphan a row, or insert
-   * one parent.
+   * One server would have refused one of two statements that displace or orphan a row, or that
+   * delete and use a parent.
    */
   private void readConflicts() {
     for (MigratingNode node : cluster.nodes) {
@@ -318,6 +318,11 @@ final class MergeTrial {
   private void read(Conflict conflict) {
     RowImage image = conflict.losing();
     events.merge("conflict entries " + conflict.reason(), 1, Integer::sum);
+    if (conflict.reason() == Conflict.Reason.DELETED
+        && image.tombstone()
+        && image.table().equals("tag")) {
+      contested.add(new SerialOracle.Key(image.table(), image.rowid().orElseThrow()));
+    }
     if (conflict.reason() == Conflict.Reason.SCHEMA
         || image.tombstone()
         || image.values().isEmpty()) {
@@ -330,12 +335,7 @@ final class MergeTrial {
       }
     }
     logged.addAll(ContendingApplications.traces(row));
-    boolean eitherMayWin =
-        keyBlocks
-            && conflict.reason() == Conflict.Reason.INSERTED_TWICE
-            && !image.table().equals("account");
-    if (eitherMayWin
-        || conflict.reason() == Conflict.Reason.DISPLACED
+    if (conflict.reason() == Conflict.Reason.DISPLACED
         || conflict.reason() == Conflict.Reason.ORPHANED) {
       contested.add(new SerialOracle.Key(image.table(), image.rowid().orElseThrow()));
     }

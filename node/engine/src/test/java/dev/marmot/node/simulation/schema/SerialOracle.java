@@ -49,6 +49,9 @@ final class SerialOracle {
       List.of(new ArrayDeque<>(), new ArrayDeque<>(), new ArrayDeque<>());
   private final Map<Key, Map<String, Long>> rows = new HashMap<>();
 
+  /** The lives of the inserts that have found their key taken. */
+  private final Set<Long> refused = new HashSet<>();
+
   /** Keys whose result may differ, because they were sent as whole rows. */
   final Set<Key> exempt = new HashSet<>();
 
@@ -150,15 +153,33 @@ final class SerialOracle {
         onlyCounted.add(key);
       }
     }
-    covered.forEach(write -> execute(write, deleted));
+    Set<Long> born =
+        covered.stream()
+            .filter(it -> it.verb() == Verb.INSERT)
+            .map(Write::life)
+            .collect(Collectors.toSet());
+    Set<Key> replaced =
+        covered.stream()
+            .filter(it -> it.verb() == Verb.DELETE)
+            .filter(it -> !born.contains(it.life()) && !refused.contains(it.life()))
+            .map(Write::key)
+            .collect(Collectors.toSet());
+    covered.forEach(write -> execute(write, deleted, replaced));
   }
 
-  /** A statement concerns the row that its application saw, not a later one under the same key. */
-  private void execute(Write write, Set<Long> deleted) {
+  /**
+   * A statement concerns the row that its application saw, not a later one under the same key. An
+   * insert needs a free key, unless it replaces an older row.
+   */
+  private void execute(Write write, Set<Long> deleted, Set<Key> replaced) {
     Map<String, Long> row = rows.get(write.key());
     boolean same = row != null && Long.valueOf(write.life()).equals(row.get("life"));
     if (write.verb() == Verb.INSERT && !deleted.contains(write.life())) {
-      rows.put(write.key(), new TreeMap<>(write.values()));
+      if (row == null || replaced.contains(write.key())) {
+        rows.put(write.key(), new TreeMap<>(write.values()));
+      } else {
+        refused.add(write.life());
+      }
     } else if (write.verb() == Verb.DELETE && same) {
       rows.remove(write.key());
     } else if (write.verb() == Verb.UPDATE && row != null && same) {
