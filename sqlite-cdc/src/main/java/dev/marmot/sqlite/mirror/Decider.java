@@ -493,12 +493,15 @@ public final class Decider {
 
   /** Whether the origin's file has not had this row under the key of its insert. */
   private boolean isUnseen(RowImage stored, RowImage insert) {
-    return contended
-        && (history.isInserted(stored)
-            || history.isMisplaced(stored)
-            || (insert.inserted()
-                && (insert.over() || history.isIncomplete(stored))
-                && !isOwn(stored)));
+    if (!contended) {
+      return false;
+    }
+    boolean forgotten = history.isIncomplete(stored);
+    boolean wasFree =
+        insert.inserted()
+            ? forgotten || insert.over()
+            : forgotten && insert.over() && formerKeys.containsKey(insert.keyHash());
+    return history.isInserted(stored) || history.isMisplaced(stored) || (wasFree && !isOwn(stored));
   }
 
   private boolean isOwn(RowImage stored) {
