@@ -117,12 +117,18 @@ def false_conflicts(history, conflicts):
                                                            " this row, or nobody wrote it"))
             elif not any(_compete(history, op, other) and _unseen(history, history.op_tx[op.uid], other)
                          for op in losers for other in writes.get((entry.table, entry.winner), ())
-                         ) and not _meets_undo(entry, losers[0], undos, versions):
+                         ) and not (_meets_undo(entry, losers[0], undos, versions) or _was_replaced(entry, entries)):
                 anomalies.append(Anomaly("false conflict", f"node {node}: {entry}: no write of node"
                                                            f" {entry.winner} competes with {losers[0]} of"
                                                            f" {history.op_tx[losers[0].uid].name} without having"
                                                            " seen it"))
     return anomalies
+
+
+def _was_replaced(entry: Conflict, entries: list[Conflict]) -> bool:
+    """Whether a write has met a row that the mirror had removed, since another one replaced its unique value."""
+    return (entry.table, entry.reason, entry.winner) == ("name", "DELETED", 0) and any(
+        (cause.table, cause.key, cause.reason) == (entry.table, entry.key, "OVERWRITTEN") for cause in entries)
 
 
 def _meets_undo(entry, op, undos, versions):

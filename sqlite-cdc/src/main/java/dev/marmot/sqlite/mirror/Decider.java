@@ -11,6 +11,7 @@ import dev.marmot.sqlite.RowPatches;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.WriterEntry;
 import dev.marmot.sqlite.apply.ApplyTransaction;
+import dev.marmot.sqlite.apply.Constraints.Collision;
 import dev.marmot.sqlite.apply.MergeTarget;
 import dev.marmot.sqlite.apply.ReplicaRow;
 import dev.marmot.sqlite.mirror.Resolver.Effect;
@@ -110,10 +111,10 @@ public final class Decider {
         .filter(this::isInsert)
         .sorted(Comparator.comparing(it -> !formerKeys.containsKey(it.keyHash())))
         .forEach(row -> insert(row).ifPresent(it -> inserts.put(it, row)));
-    inserts.forEach(this::replaceOccupant);
+    FirstClaims unique = new FirstClaims(tx, window, applying.changes(), draft, history, contended);
+    inserts.forEach((insert, image) -> replaceOccupant(insert, image, unique));
     new RepeatedSeeds(tx, window, applying.changes(), draft).join();
 
-    FirstClaims unique = new FirstClaims(tx, window, applying.changes(), draft, history, contended);
     OrphanRules orphans = new OrphanRules(tx, window, origin(), draft, history);
     List<Change> written = draft.fit().write(unique);
     while (contended && !written.isEmpty()) {
@@ -481,9 +482,18 @@ public final class Decider {
     return checked(change);
   }
 
-  /** Removes the row whose key the origin has given to another one. */
-  private void replaceOccupant(Change insert, RowImage image) {
+  /**
+   * Removes the row whose key the origin has given to another one. A rejected row that it had not
+   * seen keeps its key like a stored one.
+   */
+  private void replaceOccupant(Change insert, RowImage image, FirstClaims claims) {
     ReplicaRow row = tx.row(insert.wanted());
+    if (row.held().isPresent() && isUnseen(ordered(tx, row), image)) {
+      if (!insert.row().tombstone()) {
+        claims.collides(insert, new Collision(ordered(tx, row), List.of(), true));
+      }
+      return;
+    }
     Optional<RowImage> occupant = row.stored();
     row.unhold();
     occupant

@@ -59,6 +59,20 @@ class RefusedRowsTest {
 
   /** A local row that is on its way stands in the place of the refused one: it is what counts. */
   @Test
+  void refusedRow_keepsItsKeyAgainstALaterInsert() throws SQLException {
+    try (Side one = Side.open(directory, 1, TABLE);
+        Side two = Side.open(directory, 2, TABLE, INDEX)) {
+      two.run("INSERT INTO t VALUES(1,'a','{}')");
+      one.run("INSERT INTO t VALUES(1,'b','no json')");
+      one.publish(two);
+      two.publish(one);
+      assertThat(one.query("SELECT * FROM t")).isEqualTo("1|b|no json");
+      assertThat(two.heldReasons()).hasSize(1);
+      assertThat(two.conflicts()).hasSize(1);
+    }
+  }
+
+  @Test
   void refusedRowUnderAPendingOne_isNotHeld() throws SQLException {
     try (Side one = Side.open(directory, 1, TABLE);
         Side two = Side.open(directory, 2, TABLE, INDEX)) {

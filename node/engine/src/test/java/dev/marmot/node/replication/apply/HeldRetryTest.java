@@ -68,7 +68,8 @@ class HeldRetryTest {
   }
 
   @Test
-  void pendingKey_isNotOverwritten_andTheHeldImageIsAConflictEverywhere() throws SQLException {
+  void pendingKey_isNotOverwrittenByARetry_andItsLaterClaimIsAConflictEverywhere()
+      throws SQLException {
     Side one = open(1, TABLE);
     Side two = open(2, TABLE, INDEX);
     one.run("INSERT INTO t VALUES(1,'a','theirs')");
@@ -83,14 +84,14 @@ class HeldRetryTest {
     assertThat(two.store.kept().counts().held()).isZero();
     assertThat(two.conflicts()).as("nothing is decided yet").isEmpty();
     two.publish(one);
-    assertThat(one.query("SELECT v FROM t")).isEqualTo("mine");
     for (Side side : List.of(one, two)) {
+      assertThat(side.query("SELECT v FROM t")).isEqualTo("theirs");
       assertThat(side.conflicts())
           .singleElement()
           .satisfies(
               logged -> {
-                assertThat(logged.conflict().losingOrigin()).isEqualTo(1);
-                assertThat(logged.conflict().winningOrigin()).isEqualTo(2);
+                assertThat(logged.conflict().losingOrigin()).isEqualTo(2);
+                assertThat(logged.conflict().winningOrigin()).isEqualTo(1);
                 assertThat(logged.conflict().reason()).isEqualTo(Conflict.Reason.INSERTED_TWICE);
               });
     }
