@@ -12,9 +12,9 @@ import java.util.function.UnaryOperator;
  * @param over the origin had kept a foreign image away from this key (pending or deferred), so it
  *     has not seen it: the row counts as concurrent with whatever stands there
  * @param keyHash hash of the table's name and the canonical key, the same on every node
- * @param inserted where it was written, the row was new: its first change since the last capture
- *     was an INSERT, or its before-image shows a free key. SQLite tells triggers no difference
- *     between INSERT and REPLACE of a row
+ * @param inserted where it was written, the row was new. Without a before-image, its first change
+ *     since the last capture was an INSERT; SQLite tells triggers no difference between INSERT and
+ *     REPLACE of a row
  * @param resent no application wrote it since the last capture: Marmot sends a row that was there
  * @param movable SQLite chose its key when it was inserted since the last capture: if another node
  *     has given the key, too, the row gets another one

@@ -131,6 +131,7 @@ final class FileFit implements Fit.Rules {
     if (replaces
         && ((seen.filter(local::sameContent).isEmpty() && target.isInFlight(tx.row(local)))
             || target.overwrites(ordered.table())
+            || mayHaveReturned(ordered)
             || (ordered.tombstone() && target.keepsUpdatedRows(ordered.table())))) {
       return waiting;
     }
@@ -138,6 +139,13 @@ final class FileFit implements Fit.Rules {
       return new Key(row, seen, Optional.of(fit.add(new Change(local, ordered, source))), ordered);
     }
     return seen.flatMap(it -> rebase(row, it, local)).orElse(waiting);
+  }
+
+  /** The mirror brings back a parent that is in use, and then takes its updates. */
+  private boolean mayHaveReturned(RowImage ordered) {
+    return !ordered.tombstone()
+        && window.originOf(ordered) == 0
+        && constraints.to(ordered.table()).stream().anyMatch(Reference::restricts);
   }
 
   /** Whether the pending writes create a row, which has nothing to do with the ordered one. */

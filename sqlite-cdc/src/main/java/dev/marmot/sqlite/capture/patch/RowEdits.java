@@ -188,8 +188,9 @@ public final class RowEdits {
     }
     if (reinserted || before.tombstone()) {
       // A shadowed row can stand as a tombstone, and a reused rowid makes its row movable.
-      RowImage fresh = row.over() || row.shape().rowidKey() ? row : row.inserted(true);
-      return reinserted ? row.edited(Edit.INSERT, over) : insert(fresh, history, over);
+      boolean knows = !row.shape().rowidKey() && !(row.over() && before.tombstone());
+      RowImage told = knows ? row.inserted(before.tombstone()) : row;
+      return reinserted ? told.edited(Edit.INSERT, over) : insert(told, history, over);
     }
     RowImage patch =
         row.edited(

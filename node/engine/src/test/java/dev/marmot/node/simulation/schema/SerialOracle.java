@@ -163,7 +163,11 @@ final class SerialOracle {
             .filter(it -> it.verb() == Verb.DELETE)
             .filter(it -> !born.contains(it.life()) && !refused.contains(it.life()))
             .map(Write::key)
-            .collect(Collectors.toSet());
+            .collect(Collectors.toCollection(HashSet::new));
+    // Over a shadowed row, nothing tells a first REPLACE from an INSERT, so the earlier row stays.
+    changes.rows().stream()
+        .filter(row -> row.inserted() && row.over())
+        .forEach(row -> replaced.remove(new Key(row.table(), row.rowid().orElse(0))));
     covered.forEach(write -> execute(write, deleted, replaced));
   }
 
