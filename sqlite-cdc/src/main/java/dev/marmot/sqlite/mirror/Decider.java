@@ -402,7 +402,7 @@ public final class Decider {
 
   /** Whether an insert updates the row that another node has inserted under its key. */
   private boolean isUpdate(RowImage insert, RowImage earlier) {
-    return ((insert.reusesKey() && !history.isLostClaim(insert))
+    return ((insert.reusesKey() && correction(insert).isEmpty())
             || target.overwrites(insert.table()))
         && !history.hasMoved(earlier)
         && !history.isMisplaced(earlier);

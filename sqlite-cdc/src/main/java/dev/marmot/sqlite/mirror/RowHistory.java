@@ -105,7 +105,7 @@ public final class RowHistory {
       }
       if (isMark(event)) {
         found = event.file() == changes.file() ? null : found;
-      } else if (leaves(event)
+      } else if ((leaves(event) || event.kind() == RowEvent.Kind.FOLLOWED) // perhaps to its own key
           && isUnseen(event)
           && (event.kind().isOfOrigin() ? event.position() > shown(key) : found == null)) {
         found = event;
@@ -300,16 +300,6 @@ public final class RowHistory {
   boolean isMisplaced(RowImage row) {
     return steps(row).stream()
         .anyMatch(it -> it.kind().isOfOrigin() && Change.moves(it.before(), it.after()));
-  }
-
-  /** Whether the row that the origin has under a key is not the mirror's, nor a duplicate of it. */
-  boolean isLostClaim(RowImage key) {
-    return unseen(key)
-        .filter(it -> it.kind().isOfOrigin() && it.kind() != RowEvent.Kind.JOINED)
-        .anyMatch(
-            it ->
-                isUnder(it.before(), key.keyHash())
-                    && (leaves(it) || it.kind() == RowEvent.Kind.FOLLOWED));
   }
 
   /** Like {@link #isInserted}, but not for an old row that has got another key. */

@@ -285,6 +285,7 @@ final class MergeTrial {
     }
     oracle.exempt.clear();
     oracle.onlyCounted.clear();
+    oracle.refused.clear();
     contested.clear();
     oracle.rows().clear();
     rows.forEach((key, row) -> oracle.rows().put(key, new TreeMap<>(row)));

@@ -50,7 +50,7 @@ final class SerialOracle {
   private final Map<Key, Map<String, Long>> rows = new HashMap<>();
 
   /** The lives of the inserts that have found their key taken. */
-  private final Set<Long> refused = new HashSet<>();
+  final Set<Long> refused = new HashSet<>();
 
   /** Keys whose result may differ, because they were sent as whole rows. */
   final Set<Key> exempt = new HashSet<>();
