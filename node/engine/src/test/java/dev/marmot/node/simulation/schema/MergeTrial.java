@@ -285,7 +285,7 @@ final class MergeTrial {
     }
     oracle.exempt.clear();
     oracle.onlyCounted.clear();
-    oracle.refused.clear();
+    oracle.rested();
     contested.clear();
     oracle.rows().clear();
     rows.forEach((key, row) -> oracle.rows().put(key, new TreeMap<>(row)));

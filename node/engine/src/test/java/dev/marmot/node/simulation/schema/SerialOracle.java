@@ -50,7 +50,10 @@ final class SerialOracle {
   private final Map<Key, Map<String, Long>> rows = new HashMap<>();
 
   /** The lives of the inserts that have found their key taken. */
-  final Set<Long> refused = new HashSet<>();
+  private final Set<Long> refused = new HashSet<>();
+
+  /** By key, the position of the last delete that has removed a row. */
+  private final Map<Key, Long> deletedAt = new HashMap<>();
 
   /** Keys whose result may differ, because they were sent as whole rows. */
   final Set<Key> exempt = new HashSet<>();
@@ -73,6 +76,12 @@ final class SerialOracle {
 
   void wrote(int node, Write write) {
     unordered.get(node - 1).add(write);
+  }
+
+  /** All files are equal, and no write is on its way. */
+  void rested() {
+    refused.clear();
+    deletedAt.clear();
   }
 
   /** The rows that one server would have. */
@@ -164,10 +173,14 @@ final class SerialOracle {
             .filter(it -> !born.contains(it.life()) && !refused.contains(it.life()))
             .map(Write::key)
             .collect(Collectors.toCollection(HashSet::new));
-    // Over a shadowed row, nothing tells a first REPLACE from an INSERT, so the earlier row stays.
-    changes.rows().stream()
-        .filter(row -> row.inserted() && row.over())
-        .forEach(row -> replaced.remove(new Key(row.table(), row.rowid().orElse(0))));
+    // Once its file has had another node's write of the key, an origin may have inserted afresh.
+    for (RowImage row : changes.rows()) {
+      Key key = new Key(row.table(), row.rowid().orElse(0));
+      long gone = deletedAt.getOrDefault(key, Long.MAX_VALUE);
+      if (row.inserted() && (row.over() || gone <= changes.base())) {
+        replaced.remove(key);
+      }
+    }
     covered.forEach(write -> execute(write, deleted, replaced));
   }
 
@@ -186,6 +199,7 @@ final class SerialOracle {
       }
     } else if (write.verb() == Verb.DELETE && same) {
       rows.remove(write.key());
+      deletedAt.put(write.key(), state.position() + 1);
     } else if (write.verb() == Verb.UPDATE && row != null && same) {
       write
           .values()
