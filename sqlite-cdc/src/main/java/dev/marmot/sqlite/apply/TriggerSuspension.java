@@ -5,6 +5,7 @@ import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.db.SqliteError;
 import dev.marmot.sqlite.file.db.Statements;
 import dev.marmot.sqlite.file.document.DeleteFlags;
+import dev.marmot.sqlite.schema.DocumentTables;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.SqlTokens;
 import dev.marmot.sqlite.schema.TableSchema;
@@ -164,16 +165,10 @@ public final class TriggerSuspension {
     }
     indexes.removeIf(name -> !named.contains(Sql.fold(name)));
     for (String index : indexes) {
-      try {
-        Statements.execute(
-            connection,
-            "SELECT 1 FROM main.%1$s WHERE %1$s MATCH '\"\"'".formatted(Sql.quote(index)));
-      } catch (SQLException e) {
-        if (SqliteError.lacksExtension(e)) {
-          return Optional.of(e);
-        } else if (!SqliteError.isStatementFault(e) && !SqliteError.isDamagedIndex(e)) {
-          throw e;
-        }
+      Optional<SQLException> fault =
+          DocumentTables.searchFault(connection, index).filter(SqliteError::lacksExtension);
+      if (fault.isPresent()) {
+        return fault;
       }
     }
     return Optional.empty();

@@ -488,9 +488,10 @@ public final class Decider {
    */
   private void replaceOccupant(Change insert, RowImage image, FirstClaims claims) {
     ReplicaRow row = tx.row(insert.wanted());
-    if (row.held().isPresent() && isUnseen(ordered(tx, row), image)) {
+    RowImage rejected = row.held().isPresent() ? ordered(tx, row) : null;
+    if (rejected != null && isUnseen(rejected, image)) {
       if (!insert.row().tombstone()) {
-        claims.collides(insert, new Collision(ordered(tx, row), List.of(), true));
+        claims.collides(insert, new Collision(rejected, List.of(), true));
       }
       return;
     }

@@ -71,7 +71,6 @@ public final class DocumentTables {
     return table(name, sql, family, columns(connection, name, sql));
   }
 
-  /** FTS5 loads its tokenizer with the first search. */
   private static Optional<String> lacking(Connection connection, String name, String sql)
       throws SQLException {
     if (IndexDeclaration.option(sql, "compress").isPresent()) {
@@ -80,6 +79,12 @@ public final class DocumentTables {
     if (IndexDeclaration.option(sql, "locale").filter("1"::equals).isPresent()) {
       return Optional.of("it stores locales");
     }
+    return searchFault(connection, name).map(SqliteError::reason);
+  }
+
+  /** Why a full-text table cannot be searched. FTS5 loads its tokenizer with the first search. */
+  public static Optional<SQLException> searchFault(Connection connection, String name)
+      throws SQLException {
     try {
       Statements.execute(
           connection, "SELECT 1 FROM main.%1$s WHERE %1$s MATCH '\"\"'".formatted(Sql.quote(name)));
@@ -88,7 +93,7 @@ public final class DocumentTables {
       if (!SqliteError.isStatementFault(e) && !SqliteError.isDamagedIndex(e)) {
         throw e;
       }
-      return Optional.of(SqliteError.reason(e));
+      return Optional.of(e);
     }
   }
 

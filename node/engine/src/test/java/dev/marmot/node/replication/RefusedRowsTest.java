@@ -57,7 +57,6 @@ class RefusedRowsTest {
     }
   }
 
-  /** A local row that is on its way stands in the place of the refused one: it is what counts. */
   @Test
   void refusedRow_keepsItsKeyAgainstALaterInsert() throws SQLException {
     try (Side one = Side.open(directory, 1, TABLE);
@@ -72,6 +71,7 @@ class RefusedRowsTest {
     }
   }
 
+  /** A local row that is on its way stands in the place of the refused one: it is what counts. */
   @Test
   void refusedRowUnderAPendingOne_isNotHeld() throws SQLException {
     try (Side one = Side.open(directory, 1, TABLE);

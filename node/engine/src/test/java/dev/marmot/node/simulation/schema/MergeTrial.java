@@ -283,8 +283,6 @@ final class MergeTrial {
         assertThat(rows.get(key)).as("%s as on one server", key).isEqualTo(oracle.rows().get(key));
       }
     }
-    oracle.exempt.clear();
-    oracle.onlyCounted.clear();
     oracle.rested();
     contested.clear();
     oracle.rows().clear();

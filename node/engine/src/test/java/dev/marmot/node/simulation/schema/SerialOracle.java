@@ -80,6 +80,8 @@ final class SerialOracle {
 
   /** All files are equal, and no write is on its way. */
   void rested() {
+    exempt.clear();
+    onlyCounted.clear();
     refused.clear();
     deletedAt.clear();
   }
