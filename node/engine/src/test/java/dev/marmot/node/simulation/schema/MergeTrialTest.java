@@ -23,6 +23,16 @@ final class MergeTrialTest {
 
   @TempDir Path directory;
 
+  /** Under the rule follow, an increment meets the row that has won the key of its own. */
+  @Test
+  void incrementOfALostClaim_isLogged() {
+    assertThatCode(
+            () ->
+                new MergeTrial(1799390937313026L, directory, new TreeMap<>())
+                    .run(MergeTrial.ROUNDS))
+        .doesNotThrowAnyException();
+  }
+
   @Test
   void concurrentWrites_giveTheRowsOfOneServer() throws IOException {
     Long one = Long.getLong("seed");
