@@ -37,17 +37,18 @@ public final class Barrier {
    */
   public CompletionStage<Long> pass(Duration timeout) {
     long deadline = System.nanoTime() + timeout.toNanos();
-    List<CompletableFuture<Long>> flushed = new ArrayList<>();
-    CompletableFuture<Long> own = new CompletableFuture<>();
-    for (Member member : raft.servers()) {
-      CompletableFuture<Long> flush =
-          named(member, PeerCalls.flush(raft, member.id(), receivers(member.id()), timeout));
-      flushed.add(flush);
-      if (member.id().equals(self)) {
-        own = flush;
-      }
+    List<Member> servers = raft.servers();
+    int own = servers.stream().map(Member::id).toList().indexOf(self);
+    if (own < 0) {
+      return CompletableFuture.failedFuture(
+          new IllegalStateException("this node is not a member of the cluster now"));
     }
-    CompletableFuture<Long> mine = own;
+    List<CompletableFuture<Long>> flushed = new ArrayList<>();
+    for (Member member : servers) {
+      flushed.add(
+          named(member, PeerCalls.flush(raft, member.id(), receivers(member.id()), timeout)));
+    }
+    CompletableFuture<Long> mine = flushed.get(own);
     return all(flushed)
         .thenCompose(
             everything ->
