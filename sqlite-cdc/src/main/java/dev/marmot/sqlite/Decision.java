@@ -21,14 +21,6 @@ public record Decision(
   public static final Decision NONE =
       new Decision(List.of(), List.of(), List.of(), List.of(), List.of());
 
-  public Decision {
-    merged = List.copyOf(merged);
-    kept = List.copyOf(kept);
-    derived = List.copyOf(derived);
-    conflicts = List.copyOf(conflicts);
-    notUndone = List.copyOf(notUndone);
-  }
-
   public boolean changesRows() {
     return !(merged.isEmpty() && kept.isEmpty() && derived.isEmpty());
   }

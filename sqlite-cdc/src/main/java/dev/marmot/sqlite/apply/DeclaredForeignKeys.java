@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -164,10 +165,13 @@ final class DeclaredForeignKeys implements AutoCloseable {
         && columns.containsAll(key.from().stream().map(names(key.child())::get).toList());
   }
 
-  /** The keys of the rows in a database whose reference has one of these values. */
-  List<List<SqliteValue>> children(String database, Declared key, List<List<SqliteValue>> parents)
+  /** Visits the keys of the rows in a database whose reference has one of these values. */
+  void children(
+      String database,
+      Declared key,
+      List<List<SqliteValue>> parents,
+      Consumer<List<SqliteValue>> found)
       throws SQLException {
-    List<List<SqliteValue>> found = new ArrayList<>();
 
     for (int first = 0; first < parents.size(); first += MOST_PARENTS) {
       List<List<SqliteValue>> some =
@@ -184,7 +188,6 @@ final class DeclaredForeignKeys implements AutoCloseable {
         }
       }
     }
-    return found;
   }
 
   private CastQuery childQuery(String database, Declared key, int parents) {
@@ -204,11 +207,14 @@ final class DeclaredForeignKeys implements AutoCloseable {
   }
 
   private static void read(
-      CastQuery query, Declared key, List<List<SqliteValue>> parents, List<List<SqliteValue>> found)
+      CastQuery query,
+      Declared key,
+      List<List<SqliteValue>> parents,
+      Consumer<List<SqliteValue>> found)
       throws SQLException {
     query
         .bind(parents.stream().flatMap(List::stream).toList())
-        .forEach(row -> found.add(row.values(0, RowReader.keyArity(key.child()))));
+        .forEach(row -> found.accept(row.values(0, RowReader.keyArity(key.child()))));
   }
 
   /** What ON DELETE SET DEFAULT stores. */

@@ -1,7 +1,6 @@
 package dev.marmot.sqlite.apply;
 
 import dev.marmot.sqlite.RowImage;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -71,12 +70,14 @@ public record Deferrals(RowContext in) {
 
   /** As tombstones. */
   public List<RowImage> keys() {
-    return in.open().get("read deferred rows", in.kept().parked()::deferred);
+    List<RowImage> keys = in.side().merging().scratch().list();
+    in.open().run("read deferred rows", () -> in.kept().parked().deferred(keys::add));
+    return keys;
   }
 
   /** The same for all shadowed rows, also those that are not deferred. */
   public List<RowImage> shadowed() {
-    List<RowImage> keys = new ArrayList<>();
+    List<RowImage> keys = in.side().merging().scratch().list();
     in.open()
         .run("read shadowed rows", () -> in.kept().hidden().forEach(it -> keys.add(it.keyOnly())));
     return keys;

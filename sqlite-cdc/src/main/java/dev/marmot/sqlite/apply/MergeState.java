@@ -21,6 +21,7 @@ import dev.marmot.sqlite.file.db.Statements;
 import dev.marmot.sqlite.file.db.Waiting;
 import dev.marmot.sqlite.file.ddl.FileSchema;
 import dev.marmot.sqlite.file.ddl.state.UncertainTable;
+import dev.marmot.sqlite.file.scratch.Scratch;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -47,6 +48,7 @@ public final class MergeState {
   private final BookkeepingMemory memory;
   private final SchemaTracker<TableWriter> tracker;
   private final StoreOptions options;
+  private final Scratch scratch;
   private final Map<String, Boolean> merges = new HashMap<>();
 
   /**
@@ -94,6 +96,7 @@ public final class MergeState {
     this.memory = memory;
     this.tracker = tracker;
     this.options = options;
+    this.scratch = new Scratch(connection, options.historyBytes());
     this.committed = memory.meta(MergePolicy.KEY).map(MergePolicy::parse).orElse(MergePolicy.MERGE);
     this.policy = committed;
     this.committedPhase = memory.phase();
@@ -164,6 +167,25 @@ public final class MergeState {
   private LogView view() {
     view = LogView.of(view, connection, tracker.changeLog(), tracker.tables().schema());
     return view;
+  }
+
+  Scratch scratch() {
+    return scratch;
+  }
+
+  /** Call before the write lock is taken, which must not be held while a long capture runs. */
+  void awaitTurn() {
+    if (images != null && !images.turn().isHeldByCurrentThread()) {
+      images.turn().lock();
+    }
+  }
+
+  /** The transaction is over. */
+  void end() {
+    if (images != null && images.turn().isHeldByCurrentThread()) {
+      images.turn().unlock();
+    }
+    scratch.close();
   }
 
   ChangeLog changeLog() {
@@ -261,7 +283,7 @@ public final class MergeState {
   /** What the mirror of the application's file has decided about a change set. */
   Decision decided(long position, long number) throws SQLException {
     BeforeImages ofFile = Objects.requireNonNull(images);
-    return ofFile.locked(() -> ofFile.mirror().decision(position, number));
+    return ofFile.locked(() -> ofFile.mirror().decision(position, number, scratch));
   }
 
   /** Whether {@link #uncertainTables} is worth asking; quick enough for every row. */

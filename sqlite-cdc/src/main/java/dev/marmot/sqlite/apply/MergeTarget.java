@@ -19,6 +19,7 @@ import dev.marmot.sqlite.file.codec.SchemaCodec;
 import dev.marmot.sqlite.file.db.Statements;
 import dev.marmot.sqlite.file.ddl.FileSchema;
 import dev.marmot.sqlite.file.ddl.MigratedTable;
+import dev.marmot.sqlite.file.scratch.Scratch;
 import dev.marmot.sqlite.file.triggers.HookSql;
 import dev.marmot.sqlite.schema.NameIds;
 import dev.marmot.sqlite.schema.Sql;
@@ -640,6 +641,11 @@ public final class MergeTarget {
   public void logPending(Conflict conflict) {
     RowKey key = tx.key(conflict.losing());
     in.open().run("log a conflict", () -> in.kept().conflicts().addBefore(key, conflict));
+  }
+
+  /** For what grows with a change set. Whoever has finished one may close it. */
+  public Scratch scratch() {
+    return state.scratch();
   }
 
   public Constraints constraints() {

@@ -89,6 +89,7 @@ public final class OpenTransaction {
 
   void committed() {
     open = false;
+    side.merging().end();
   }
 
   /** Undoes everything, unless the transaction is over. */
@@ -99,6 +100,8 @@ public final class OpenTransaction {
         side.rollback();
       } catch (SQLException e) {
         throw SqliteReplicationException.cannot("roll back the apply transaction", e);
+      } finally {
+        side.merging().end();
       }
     }
   }

@@ -9,6 +9,7 @@ import dev.marmot.sqlite.apply.DeclaredForeignKeys.Declared;
 import dev.marmot.sqlite.capture.patch.MergePolicy;
 import dev.marmot.sqlite.capture.patch.PolicyRule;
 import dev.marmot.sqlite.file.db.SqliteError;
+import dev.marmot.sqlite.file.scratch.Scratch;
 import dev.marmot.sqlite.schema.CanonicalKey;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
@@ -21,7 +22,8 @@ import java.util.OptionalLong;
 import java.util.stream.Stream;
 
 /** One foreign key. Its values are in the order of the parent's columns. */
-public record Reference(ApplyTransaction tx, RowContext in, Declared key) {
+public record Reference(ApplyTransaction tx, RowContext in, Declared key)
+    implements Scratch.Shared {
   private <T> T read(OpenTransaction.Source<T> source) {
     return in.open().get("check foreign keys", source);
   }
@@ -106,18 +108,23 @@ public record Reference(ApplyTransaction tx, RowContext in, Declared key) {
 
   /** The stored rows that have one of these references. */
   public List<RowImage> children(List<List<SqliteValue>> values) {
-    return childKeys("main", values).flatMap(child -> tx.row(child).stored().stream()).toList();
+    return tx.merging()
+        .scratch()
+        .list(childKeys("main", values).flatMap(child -> tx.row(child).stored().stream()));
   }
 
   /** During an installation, the keys of the snapshot's rows that have one of them. */
   public List<RowImage> childrenInSnapshot(List<List<SqliteValue>> values) {
     return read(() -> keys().existsIn(Sql.SNAPSHOT, key))
-        ? childKeys(Sql.SNAPSHOT, values).toList()
+        ? tx.merging().scratch().list(childKeys(Sql.SNAPSHOT, values))
         : List.of();
   }
 
   private Stream<RowImage> childKeys(String database, List<List<SqliteValue>> values) {
-    return read(() -> keys().children(database, key, values)).stream()
+    List<List<SqliteValue>> children = tx.merging().scratch().list();
+    in.open()
+        .run("check foreign keys", () -> keys().children(database, key, values, children::add));
+    return children.stream()
         .filter(found -> !found.contains(SqliteValue.Null.NULL))
         .map(found -> tombstone(key.child(), found));
   }

@@ -327,6 +327,7 @@ public final class WriteSide implements AutoCloseable {
    * @param reads whether somebody will ask for what is pending; else the log is read if it happens
    */
   public void begin(ReplicaState state, boolean reads) throws SQLException {
+    merging.awaitTurn();
     applied = state.newestOwnSeq();
     boolean later = !reads && pending.mayReadLater();
     for (int locks = 1; migration == null; locks++) {

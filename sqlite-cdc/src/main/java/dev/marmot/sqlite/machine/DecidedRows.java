@@ -13,6 +13,7 @@ import dev.marmot.sqlite.apply.ApplyTransaction;
 import dev.marmot.sqlite.apply.DecisionLog;
 import dev.marmot.sqlite.apply.MergeTarget;
 import dev.marmot.sqlite.apply.ReplicaRow;
+import dev.marmot.sqlite.file.scratch.Scratch;
 import dev.marmot.sqlite.mirror.Applying;
 import dev.marmot.sqlite.mirror.Corrections;
 import dev.marmot.sqlite.mirror.Decider;
@@ -21,13 +22,11 @@ import dev.marmot.sqlite.mirror.Resolver;
 import dev.marmot.sqlite.mirror.RowState;
 import dev.marmot.sqlite.mirror.RowStates;
 import dev.marmot.sqlite.mirror.WriterWindow;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -39,18 +38,22 @@ final class DecidedRows {
   private final WriterWindow window;
   private final Applying applying;
   private final boolean mirrored;
-  private final List<RowImage> rows = new ArrayList<>();
+  private final Scratch scratch;
+  private final List<RowImage> rows;
   private final Map<String, Boolean> tables = new HashMap<>();
   private Decision decision = Decision.NONE;
 
   /** By key hash, what the file gets under a key that was pending only for a resend. */
-  private final Map<Long, RowImage> overridden = new HashMap<>();
+  private final Map<Long, RowImage> overridden;
 
   DecidedRows(ApplyTransaction tx, WriterWindow window, Applying applying) {
     this.tx = tx;
     this.window = window;
     this.applying = applying;
     this.mirrored = tx.merging().usesMirror();
+    this.scratch = tx.merging().scratch();
+    this.rows = scratch.list();
+    this.overridden = scratch.map();
   }
 
   private MergeTarget target() {
@@ -116,8 +119,10 @@ final class DecidedRows {
   }
 
   private Decision decide(ProtocolRules rules, boolean contended) {
-    new EarlierValues(tx).keep(applying, rows);
-    List<RowImage> left = contended ? rows : new PlainWrites(tx).inMirror(rows, applying);
+    List<List<RowImage>> pages = scratch.pages(rows);
+    pages.forEach(page -> new EarlierValues(tx).keep(applying, page));
+    List<RowImage> left =
+        contended || pages.size() > 1 ? rows : new PlainWrites(tx).inMirror(rows, applying);
     return left.isEmpty()
         ? Decision.NONE
         : new Decider(tx, window, rules, applying, contended).decide(left);
@@ -153,7 +158,7 @@ final class DecidedRows {
   private void log(Conflict entry) {
     boolean mayBeForgotten = entry.losingOrigin() == 0 && entry.reason() != Reason.ORPHANED;
     if (mayBeForgotten && entry.lostColumns().isEmpty()) {
-      tx.conflict(entry.onlyIfWrittenIn(window.forgotten(applying.changes(), entry.losing())));
+      tx.conflict(entry);
     } else if (entry.reason() == Reason.OVERWRITTEN || entry.reason() == Reason.EQUAL) {
       tx.conflict(entry);
     } else {
@@ -171,17 +176,17 @@ final class DecidedRows {
       return all;
     }
     Set<Long> without = keys(joined(decision.kept(), decision.derived()));
-    Map<Long, RowImage> merged = Follower.byKey(decision.merged());
-    return all.stream()
-        .filter(it -> !without.contains(it.keyHash()))
-        .flatMap(
-            sent -> {
-              RowImage now = merged.getOrDefault(sent.keyHash(), sent);
-              return joins(sent, now)
-                  ? Stream.of(now, WriterWindow.joined(now, applying.changes()))
-                  : Stream.of(sent);
-            })
-        .toList();
+    Map<Long, RowImage> merged = scratch.byKey(decision.merged());
+    return scratch.list(
+        all.stream()
+            .filter(it -> !without.contains(it.keyHash()))
+            .flatMap(
+                sent -> {
+                  RowImage now = merged.getOrDefault(sent.keyHash(), sent);
+                  return joins(sent, now)
+                      ? Stream.of(now, WriterWindow.joined(now, applying.changes()))
+                      : Stream.of(sent);
+                }));
   }
 
   /** Whether an insert has become an update of the row that had its key. */
@@ -198,15 +203,15 @@ final class DecidedRows {
     Set<Long> without = keys(decided);
     return joined(
         joined(others, decided),
-        rows.stream().filter(it -> !without.contains(it.keyHash())).toList());
+        scratch.list(rows.stream().filter(it -> !without.contains(it.keyHash()))));
   }
 
-  private static List<RowImage> joined(List<RowImage> first, List<RowImage> second) {
-    return first.isEmpty() ? second : Stream.concat(first.stream(), second.stream()).toList();
+  private List<RowImage> joined(List<RowImage> first, List<RowImage> second) {
+    return first.isEmpty() ? second : scratch.list(Stream.concat(first.stream(), second.stream()));
   }
 
-  private static Set<Long> keys(List<RowImage> images) {
-    return images.stream().map(RowImage::keyHash).collect(Collectors.toSet());
+  private Set<Long> keys(List<RowImage> images) {
+    return scratch.set(images.stream().map(RowImage::keyHash));
   }
 
   /**

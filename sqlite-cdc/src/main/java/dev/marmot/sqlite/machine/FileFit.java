@@ -20,10 +20,8 @@ import dev.marmot.sqlite.mirror.Vacancies;
 import dev.marmot.sqlite.mirror.Vacancies.Vacancy;
 import dev.marmot.sqlite.mirror.WriterWindow;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -43,23 +41,23 @@ final class FileFit implements Fit.Rules {
   private final long position;
   private final Fit fit;
   private final Vacancies vacancies;
-  private final Map<Long, Key> keys = new LinkedHashMap<>();
-  private final Set<Change> refused = new HashSet<>();
+  private final Map<Long, Key> keys;
+  private final Set<Change> refused;
+
+  /** Those whose rows have got other keys. */
+  private final List<Key> moved;
+
   private final Set<String> refusedTables = new HashSet<>();
   private final Map<String, Boolean> differing = new HashMap<>();
 
   /**
-   * @param row with the ordered image
+   * @param ordered in this file's columns
    * @param seen what the local row is based on; empty if that is not known
    * @param change empty if the row has to wait for its pending writes
    * @param rebased what the local row is based on after the change
    */
   private record Key(
-      ReplicaRow row, Optional<RowImage> seen, Optional<Change> change, RowImage rebased) {
-    RowImage ordered() {
-      return row.image();
-    }
-  }
+      RowImage ordered, Optional<RowImage> seen, Optional<Change> change, RowImage rebased) {}
 
   /**
    * @param position of the rows, unless they are deferred already
@@ -72,19 +70,26 @@ final class FileFit implements Fit.Rules {
     this.self = self;
     this.position = position;
     this.fit = new Fit(tx, 0);
-    this.vacancies = new Vacancies(constraints);
+    this.moved = tx.merging().scratch().list();
+    this.vacancies = new Vacancies(tx);
+    this.keys = tx.merging().scratch().map();
+    this.refused = tx.merging().scratch().set();
   }
 
   void write(Collection<RowImage> ordered) {
-    ordered.stream()
-        .map(tx::row)
-        .sorted(Comparator.comparing(ReplicaRow::isWrittenLast))
-        .forEach(row -> keys.put(row.image().keyHash(), plan(row)));
+    List<RowImage> last = tx.merging().scratch().list();
+    for (RowImage image : ordered) {
+      ReplicaRow row = tx.row(image);
+      if (row.isWrittenLast()) {
+        last.add(image);
+      } else {
+        add(row);
+      }
+    }
+    last.forEach(image -> add(tx.row(image)));
     boolean mayDefer = target.hasPendingKeys() || target.deferrals().mayExist();
-    List<Key> moved =
-        keys.values().stream().filter(it -> !it.ordered().edit().newKey().isEmpty()).toList();
     moved.forEach(this::keepTogether);
-    List<Change> written = fit.write(this);
+    Set<Change> written = fit.write(this);
     while (mayDefer && !written.isEmpty()) {
       moved.forEach(this::keepTogether);
       vacancies.suspects(written).forEach(this::checkParents);
@@ -93,13 +98,21 @@ final class FileFit implements Fit.Rules {
     keys.values().forEach(this::finish);
   }
 
+  private void add(ReplicaRow row) {
+    Key key = plan(row);
+    keys.put(key.ordered().keyHash(), key);
+    if (!key.ordered().edit().newKey().isEmpty()) {
+      moved.add(key);
+    }
+  }
+
   private Key plan(ReplicaRow row) {
     RowImage ordered = row.image().content();
     RowImage local = row.stored().orElse(ordered.keyOnly());
     boolean replaces = row.image().edit().replaces();
     Change.Source source = replaces ? Change.Source.REPLACEMENT : Change.Source.WRITE;
     if (row.pending().isEmpty()) {
-      Change change = fit.add(new Change(local, ordered, source));
+      Change change = fit.add(local, ordered, source);
       if (target.mayCheckDifferently(row) && target.violatesCheck(row)) {
         refuse(change); // until the mirror has this node's new constraint
       } else if (target.isAlteredHere(row)
@@ -108,10 +121,10 @@ final class FileFit implements Fit.Rules {
       } else if (!target.usesMirror() && row.awaitsParent()) {
         refuse(change); // a primary's rows do not say which of them are new
       }
-      return new Key(row, Optional.of(local), Optional.of(change), ordered);
+      return new Key(row.image(), Optional.of(local), Optional.of(change), ordered);
     }
     Optional<RowImage> seen = target.seen(row);
-    Key waiting = new Key(row, seen, Optional.empty(), ordered);
+    Key waiting = new Key(row.image(), seen, Optional.empty(), ordered);
     // The mirror must hear of a changed key, or it would take the row for a new one.
     if (row.image().over()
         || target.newKey(row).isPresent()
@@ -123,7 +136,7 @@ final class FileFit implements Fit.Rules {
     if (inserts(row, seen)) {
       // So the local row neither patches nor deletes the other one.
       return replaces
-          ? new Key(row, Optional.of(ordered.keyOnly()), Optional.empty(), ordered)
+          ? new Key(row.image(), Optional.of(ordered.keyOnly()), Optional.empty(), ordered)
           : waiting;
     }
     // A version in flight may never be ordered, and then only this row could still be logged.
@@ -136,7 +149,7 @@ final class FileFit implements Fit.Rules {
       return waiting;
     }
     if (replaces) {
-      return new Key(row, seen, Optional.of(fit.add(new Change(local, ordered, source))), ordered);
+      return new Key(row.image(), seen, Optional.of(fit.add(local, ordered, source)), ordered);
     }
     return seen.flatMap(it -> rebase(row, it, local)).orElse(waiting);
   }
@@ -173,12 +186,12 @@ final class FileFit implements Fit.Rules {
     ColumnGroups.Rebased rebased =
         groups.rebase(
             seen.values(), local.values(), groups.revert(ordered, seen, written).values());
-    Change change = fit.add(new Change(local, local.with(rebased.row()), Change.Source.WRITE));
+    Change change = fit.add(local, local.with(rebased.row()), Change.Source.WRITE);
     if (!change.row().sameContent(local) && target.violatesCheck(tx.row(change.row()))) {
       refuse(change);
     }
     return Optional.of(
-        new Key(row, Optional.of(seen), Optional.of(change), seen.with(rebased.seen())));
+        new Key(row.image(), Optional.of(seen), Optional.of(change), seen.with(rebased.seen())));
   }
 
   @Override
@@ -354,7 +367,12 @@ final class FileFit implements Fit.Rules {
     Edit changed =
         key.seen()
             .filter(it -> !it.tombstone() && it.shape().equals(local.shape()))
-            .map(it -> target.groups(key.row()).orElseThrow().diff(it.values(), local.values()))
+            .map(
+                it ->
+                    target
+                        .groups(tx.row(key.ordered()))
+                        .orElseThrow()
+                        .diff(it.values(), local.values()))
             .orElse(Edit.NONE);
     if ((!changed.isPatch() || !changed.former().isEmpty()) && !local.sameContent(key.ordered())) {
       target.logPending(

@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.machine;
 
+import com.google.common.collect.Iterables;
 import dev.marmot.sqlite.ChangeSet;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
@@ -13,19 +14,18 @@ import dev.marmot.sqlite.apply.ApplyTransaction;
 import dev.marmot.sqlite.apply.Deferrals;
 import dev.marmot.sqlite.apply.MergeTarget;
 import dev.marmot.sqlite.apply.ReplicaRow;
+import dev.marmot.sqlite.file.scratch.Scratch;
 import dev.marmot.sqlite.mirror.Applying;
 import dev.marmot.sqlite.mirror.RowState;
 import dev.marmot.sqlite.mirror.RowStates;
 import dev.marmot.sqlite.mirror.WriterWindow;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +44,10 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
   /** More are tried after so many applied rows for each, which bounds their share of the work. */
   private static final int ROWS_PER_RETRY = 4;
 
+  private Scratch scratch() {
+    return tx.merging().scratch();
+  }
+
   private MergeTarget target() {
     return tx.merging();
   }
@@ -55,18 +59,19 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
    */
   void follow(
       Applying applying, List<RowImage> sent, Decision decision, Map<Long, RowImage> overridden) {
-    Map<Long, RowImage> merged = byKey(decision.merged());
-    Map<Long, RowImage> kept = byKey(decision.kept());
-    Map<Long, RowImage> derived = byKey(decision.derived());
+    Map<Long, RowImage> merged = scratch().byKey(decision.merged());
+    Map<Long, RowImage> kept = scratch().byKey(decision.kept());
+    Map<Long, RowImage> derived = scratch().byKey(decision.derived());
     boolean undisturbed = !target().hasPendingKeys() && !target().deferrals().mayExist();
     Set<Long> newKeys =
-        Stream.of(sent, decision.merged(), decision.derived())
-            .flatMap(List::stream)
-            .filter(it -> !undisturbed && !it.edit().newKey().isEmpty())
-            .map(it -> tx.under(it, it.edit().newKey()).keyHash())
-            .collect(Collectors.toSet());
-    List<ReplicaRow> plain = new ArrayList<>();
-    List<RowImage> ordered = new ArrayList<>();
+        scratch()
+            .set(
+                Stream.of(sent, decision.merged(), decision.derived())
+                    .flatMap(List::stream)
+                    .filter(it -> !undisturbed && !it.edit().newKey().isEmpty())
+                    .map(it -> tx.under(it, it.edit().newKey()).keyHash()));
+    List<RowImage> plain = scratch().list();
+    List<RowImage> ordered = scratch().list();
     for (RowImage image : sent) {
       long key = image.keyHash();
       RowImage now = derived.remove(key);
@@ -79,7 +84,7 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
         now = overridden.getOrDefault(key, merged.getOrDefault(key, image));
         ReplicaRow row = applying.own() ? null : tx.row(now);
         if (row != null && !newKeys.contains(key) && isPlain(row, undisturbed)) {
-          plain.add(row);
+          plain.add(now);
           continue;
         }
         Edit edit =
@@ -94,7 +99,9 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
       arrive(tx.row(withReplacement(now.content(), now.edit())), applying, Optional.empty())
           .ifPresent(ordered::add);
     }
-    new PlainWrites(tx).write(plain, applying.changes().origin());
+    for (List<RowImage> page : scratch().pages(plain)) {
+      new PlainWrites(tx).write(page.stream().map(tx::row).toList(), applying.changes().origin());
+    }
     writeArrived(ordered, applying.position());
   }
 
@@ -169,10 +176,12 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
     Predicate<RowImage> isDeferred = it -> deferrals.contains(tx.row(it));
     boolean meetsDeferred = deferrals.mayExist() && ordered.stream().anyMatch(isDeferred);
     if (meetsDeferred && deferrals.count() > FEW_DEFERRED) {
-      ordered.removeIf(it -> isDeferred.test(it) && keepDeferred(tx.row(it)));
-      meetsDeferred = false;
+      Stream<RowImage> due =
+          ordered.stream().filter(it -> !(isDeferred.test(it) && keepDeferred(tx.row(it))));
+      write(List.of(), scratch().list(due), position);
+    } else {
+      write(meetsDeferred ? deferred() : List.of(), ordered, position);
     }
-    write(meetsDeferred ? deferred() : List.of(), ordered, position);
   }
 
   /** Leaves the row to the next {@link #retry}, unless a pending row has to take it in. */
@@ -207,12 +216,6 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
     return row.held().isPresent() || target().deferrals().contains(row)
         ? withReplacement(ordered.content(), returned ? ordered.edit() : Edit.NONE)
         : null;
-  }
-
-  static Map<Long, RowImage> byKey(List<RowImage> rows) {
-    Map<Long, RowImage> found = new LinkedHashMap<>();
-    rows.forEach(row -> found.put(row.keyHash(), row));
-    return found;
   }
 
   /**
@@ -364,7 +367,7 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
   }
 
   private List<RowImage> deferred() {
-    List<RowImage> ordered = new ArrayList<>();
+    List<RowImage> ordered = scratch().list();
     for (RowImage key : target().deferrals().keys()) {
       ReplicaRow row = tx.row(key);
       row.hidden().ifPresentOrElse(ordered::add, () -> target().deferrals().remove(row));
@@ -373,8 +376,7 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
   }
 
   void write(List<RowImage> deferred, List<RowImage> arrived, long position) {
-    Map<Long, RowImage> newest = byKey(deferred);
-    newest.putAll(byKey(arrived));
+    Map<Long, RowImage> newest = scratch().byKey(Iterables.concat(deferred, arrived));
     if (!newest.isEmpty()) {
       new FileFit(tx, window, self, position).write(newest.values());
     }

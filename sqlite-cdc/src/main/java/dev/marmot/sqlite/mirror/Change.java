@@ -4,15 +4,15 @@ import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
 import dev.marmot.sqlite.apply.Constraints.Collision;
 import dev.marmot.sqlite.apply.Reference;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * One row on its way from its former version to a wanted one, which may have another key. A
  * tombstone stands for no row. Confined to one {@link Fit}.
  */
-public final class Change {
+public record Change(Versions rows, int number, Source source) {
   /** Why the row changes. */
   public enum Source {
     /** An application has written it. */
@@ -23,32 +23,34 @@ public final class Change {
     CONSTRAINT
   }
 
-  private final Source source;
-
-  /** The former one, the wanted one, and then each that it was given instead. */
-  private final List<RowImage> versions = new ArrayList<>(2);
-
-  public Change(RowImage former, RowImage wanted, Source source) {
-    this.source = source;
-    versions.add(former);
-    versions.add(wanted);
-  }
-
   public RowImage former() {
-    return versions.get(0);
+    return rows.former(number);
   }
 
   RowImage wanted() {
-    return versions.get(1);
+    return rows.wanted(number);
   }
 
   /** What is to be stored now. */
   public RowImage row() {
-    return versions.get(versions.size() - 1);
+    List<RowImage> later = rows.later(number);
+    return later.isEmpty() ? wanted() : later.getLast();
   }
 
-  List<RowImage> versions() {
-    return versions;
+  /** The former one, the wanted one, and then each that it was given instead. */
+  Stream<RowImage> versions() {
+    return Stream.concat(Stream.of(former(), wanted()), rows.later(number).stream());
+  }
+
+  // Written out: Java's first compiler makes the generated ones slow.
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof Change change && change.number == number && change.rows.equals(rows);
+  }
+
+  @Override
+  public int hashCode() {
+    return number;
   }
 
   boolean isDerived() {

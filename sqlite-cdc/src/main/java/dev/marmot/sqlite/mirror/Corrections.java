@@ -16,6 +16,7 @@ import dev.marmot.sqlite.apply.ReplicaRow;
 import dev.marmot.sqlite.mirror.IncompleteRows.Completion;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
@@ -56,7 +57,7 @@ public final class Corrections {
   private final Set<Change> fixed = new HashSet<>();
 
   /** The earlier versions of a row, the newest first; a tombstone if it is new. */
-  private interface Versions {
+  private interface Earlier {
     List<RowImage> before(RowImage row);
   }
 
@@ -128,7 +129,7 @@ public final class Corrections {
   }
 
   /** For ordered rows that are rejected, or violate a CHECK. */
-  private Decision ofRows(List<RowImage> invalid, Versions versions) {
+  private Decision ofRows(List<RowImage> invalid, Earlier versions) {
     invalid.stream()
         .filter(row -> draft.fit().formerly(row).isEmpty())
         .sorted(Comparator.comparingLong(window::positionOf).thenComparingLong(RowImage::keyHash))
@@ -150,7 +151,9 @@ public final class Corrections {
                     draft
                         .fit()
                         .add(
-                            new Change(image, image, Change.Source.CONSTRAINT),
+                            image,
+                            image,
+                            Change.Source.CONSTRAINT,
                             row.stored().orElse(image.keyOnly())));
     row.unhold();
     write(change, image.keyOnly());
@@ -162,7 +165,7 @@ public final class Corrections {
     written.addAll(draft.fit().write(claims));
   }
 
-  private void place(Change change, Versions versions) {
+  private void place(Change change, Earlier versions) {
     RowImage row = completed.getOrDefault(change, change.former());
     if (!pushed.contains(change)
         && push(row, versions, it -> window.positionOf(it) > window.positionOf(row))) {
@@ -202,7 +205,7 @@ public final class Corrections {
   }
 
   /** Takes out the rows that are in a row's way, if they all have somewhere to return to. */
-  private boolean push(RowImage row, Versions versions, Predicate<RowImage> yields) {
+  private boolean push(RowImage row, Earlier versions, Predicate<RowImage> yields) {
     Optional<List<RowImage>> others = colliders(row);
     boolean possible =
         others.isPresent()
@@ -265,9 +268,7 @@ public final class Corrections {
 
   private Decision finish() {
     written.addAll(draft.fit().write(claims));
-    for (List<Change> next = List.copyOf(written);
-        !next.isEmpty();
-        next = draft.fit().write(claims)) {
+    for (Collection<Change> next = written; !next.isEmpty(); next = draft.fit().write(claims)) {
       orphans.check(next);
     }
     history.add(draft, Stream.empty());

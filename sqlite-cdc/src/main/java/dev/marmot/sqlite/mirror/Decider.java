@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.mirror;
 
+import com.google.common.collect.Iterables;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
 import dev.marmot.sqlite.Decision;
@@ -17,10 +18,6 @@ import dev.marmot.sqlite.apply.ReplicaRow;
 import dev.marmot.sqlite.mirror.Resolver.Effect;
 import dev.marmot.sqlite.mirror.Resolver.Resolution;
 import dev.marmot.sqlite.mirror.RowState.Race;
-import java.util.Comparator;
-import java.util.HashMap;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -35,11 +32,6 @@ import org.jspecify.annotations.Nullable;
  * set.
  */
 public final class Decider {
-  /**
-   * The feed has its events in this order, so a consumer frees a UNIQUE value before it is taken.
-   */
-  private static final Comparator<RowImage> DELETES_FIRST =
-      Comparator.comparing(row -> !row.tombstone());
 
   private final ApplyTransaction tx;
   private final MergeTarget target;
@@ -53,13 +45,13 @@ public final class Decider {
   private final Outcomes outcomes;
   private final UpdatedRows updatedRows;
   private final IncompleteWrites incomplete;
-  private final Map<Long, RowImage> sent = new LinkedHashMap<>();
+  private final Map<Long, RowImage> sent;
 
   /** By the hash of the key that its row has got, the tombstone of each changed key. */
-  private final Map<Long, RowImage> formerKeys = new HashMap<>();
+  private final Map<Long, RowImage> formerKeys;
 
-  /** The values of that map. */
-  private final Set<RowImage> paired = new HashSet<>();
+  /** The key hashes of that map's values. */
+  private final Set<Long> paired;
 
   /**
    * @param contended false if the origin had seen all ordered rows, so that nothing can lose
@@ -81,6 +73,9 @@ public final class Decider {
     this.history = new RowHistory(tx, window, applying);
     this.outcomes = new Outcomes(draft);
     this.updatedRows = new UpdatedRows(target, draft, history, applying);
+    this.sent = tx.merging().scratch().map();
+    this.formerKeys = tx.merging().scratch().map();
+    this.paired = tx.merging().scratch().set();
     this.incomplete = new IncompleteWrites(tx, applying, draft, history);
   }
 
@@ -97,26 +92,40 @@ public final class Decider {
   private Decision decideComplete(List<RowImage> rows) {
     rows.forEach(row -> sent.put(row.keyHash(), row));
     rows.forEach(this::pair);
-    paired.addAll(formerKeys.values());
-    // An insert has to know whether the row under its key is leaving.
-    for (RowImage row : rows.stream().sorted(DELETES_FIRST).toList()) {
-      if (!isInsert(row) && !(row.tombstone() && paired.contains(row))) {
+    formerKeys.values().forEach(it -> paired.add(it.keyHash()));
+
+    // An insert has to know whether the row under its key is leaving. The feed has its events in
+    // this order, so a consumer frees a UNIQUE value before it is taken.
+    List<RowImage> others = tx.merging().scratch().list();
+    for (RowImage row : rows) {
+      if (!row.tombstone()) {
+        others.add(row);
+      } else if (!isPaired(row)) {
         update(row);
-      } else if (row.reusesKey() && next(row) == null && correction(row).isPresent()) {
-        update(delete(row)); // the row that it replaces is not under that key
       }
     }
-    Map<Change, RowImage> inserts = new LinkedHashMap<>();
-    rows.stream()
-        .filter(this::isInsert)
-        .sorted(Comparator.comparing(it -> !formerKeys.containsKey(it.keyHash())))
-        .forEach(row -> insert(row).ifPresent(it -> inserts.put(it, row)));
+    List<RowImage> moved = tx.merging().scratch().list();
+    List<RowImage> created = tx.merging().scratch().list();
+    for (RowImage row : others) {
+      if (!isInsert(row)) {
+        update(row);
+        continue;
+      }
+      if (row.reusesKey() && next(row) == null && correction(row).isPresent()) {
+        update(delete(row)); // the row that it replaces is not under that key
+      }
+      (formerKeys.containsKey(row.keyHash()) ? moved : created).add(row);
+    }
+    Map<Change, RowImage> inserts = tx.merging().scratch().map();
+    for (RowImage row : Iterables.concat(moved, created)) {
+      insert(row).ifPresent(it -> inserts.put(it, row));
+    }
     FirstClaims unique = new FirstClaims(tx, window, applying.changes(), draft, history, contended);
     inserts.forEach((insert, image) -> replaceOccupant(insert, image, unique));
     new RepeatedSeeds(tx, window, applying.changes(), draft).join();
 
     OrphanRules orphans = new OrphanRules(tx, window, origin(), draft, history);
-    List<Change> written = draft.fit().write(unique);
+    Set<Change> written = draft.fit().write(unique);
     while (contended && !written.isEmpty()) {
       orphans.check(written);
       written = draft.fit().write(unique);
@@ -133,6 +142,10 @@ public final class Decider {
     return contended ? outcomes.decision() : Decision.NONE;
   }
 
+  private boolean isPaired(RowImage row) {
+    return row.tombstone() && paired.contains(row.keyHash());
+  }
+
   private boolean isInsert(RowImage row) {
     return !row.tombstone()
         && (row.edit().kind() == Edit.Kind.INSERT || formerKeys.containsKey(row.keyHash()));
@@ -145,8 +158,7 @@ public final class Decider {
             draft.fit().changes().stream()
                 .filter(it -> it.isNew() && !draft.hasReturned(it))
                 .map(Change::wanted))
-        .map(RowImage::keyOnly)
-        .distinct();
+        .map(RowImage::keyOnly);
   }
 
   /** A row can have changed its key several times, and another row can have got its former key. */
@@ -185,8 +197,7 @@ public final class Decider {
     RowImage ordered = ordered(tx, row);
     Race race = contended ? states.race(image, row) : Race.NONE;
     WriterEntry replacer = race.replacer();
-    if (replacer != null
-        && updatedRows.outlasts(written, ordered, replacer, paired.contains(image))) {
+    if (replacer != null && updatedRows.outlasts(written, ordered, replacer, isPaired(image))) {
       boolean overwrites = race.overwrites() && (!written.tombstone() || isUpdatedByOther(written));
       race = new Race(true, overwrites, race.writer(), null);
       written = ordered.tombstone() ? written.edited(Edit.WHOLE, false) : written;
@@ -349,7 +360,9 @@ public final class Decider {
         draft
             .fit()
             .add(
-                new Change(stored.orElse(ordered), wanted, Change.Source.WRITE),
+                stored.orElse(ordered),
+                wanted,
+                Change.Source.WRITE,
                 stored.orElse(ordered.keyOnly())));
   }
 
@@ -391,7 +404,7 @@ public final class Decider {
             && !ordered.sameContent(row)
             && (taken ? !isUpdate(image, ordered) : image.reusesKey());
     if (ordered.tombstone() || another || draft.fit().formerly(ordered).isPresent()) {
-      Change change = checked(draft.fit().add(new Change(row.keyOnly(), row, Change.Source.WRITE)));
+      Change change = checked(draft.fit().add(row.keyOnly(), row, Change.Source.WRITE));
       draft.inserted(change, one.sent());
       outcomes.add(taken ? one.withoutLosses() : one, Optional.of(change), true);
       return Optional.of(change);
@@ -470,7 +483,7 @@ public final class Decider {
       outcomes.joins(row);
       return add(arrived, row);
     }
-    Change change = draft.fit().add(new Change(row.keyOnly(), row, Change.Source.WRITE));
+    Change change = draft.fit().add(row.keyOnly(), row, Change.Source.WRITE);
     gone.ifPresent(it -> draft.departed(change, it));
     if (first.isPresent()) {
       draft.displace(change, window.originOf(first.get()), first.map(Conflict::absorbing));
@@ -499,7 +512,7 @@ public final class Decider {
     row.unhold();
     occupant
         .filter(it -> draft.fit().under(it).isEmpty() && !isUnseen(it, image))
-        .ifPresent(it -> draft.fit().add(new Change(it, it.keyOnly(), Change.Source.WRITE)));
+        .ifPresent(it -> draft.fit().add(it, it.keyOnly(), Change.Source.WRITE));
   }
 
   /** Whether the origin's file has not had this row under the key of its insert. */

@@ -11,18 +11,14 @@ import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.apply.ApplyTransaction;
 import dev.marmot.sqlite.apply.MergeTarget;
 import dev.marmot.sqlite.apply.Reference;
-import java.util.ArrayList;
+import dev.marmot.sqlite.file.scratch.Scratch;
 import java.util.Collection;
 import java.util.Collections;
-import java.util.EnumMap;
-import java.util.HashMap;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * What the mirror is about to make of one change set: its changes, what has followed from them, and
@@ -34,27 +30,35 @@ public final class Draft {
   private final Applying applying;
   private final WriterWindow window;
   private final Fit fit;
-  private final Map<Change, Map<Reason, Conflict>> entries = new LinkedHashMap<>();
-  private final Map<Change, List<Consequence>> consequences = new HashMap<>();
-  private final Map<Change, RowImage> survivors = new HashMap<>();
-  private final Map<Change, Conflict> notUndone = new LinkedHashMap<>();
+  private final Map<Change, List<Conflict>> entries;
 
-  private final Map<Change, RowEvent> departures = new HashMap<>();
+  /** The steps that each change has caused are numbered from 1. */
+  private final Map<Change, Integer> steps;
 
-  private final Map<Change, Edit> inserts = new HashMap<>();
-  private final Map<Long, RowImage> dropped = new HashMap<>();
-  private final Set<Change> returned = new HashSet<>();
+  private final Map<Step, Consequence> consequences;
+  private final Map<Change, RowImage> survivors;
+  private final Map<Change, Conflict> notUndone;
+  private final Map<Change, RowEvent> departures;
+  private final Map<Change, Edit> inserts;
+  private final Map<Long, RowImage> dropped;
+
+  /** The {@linkplain Vacancies#key values} by which children can reference those rows. */
+  private final Set<List<Object>> droppedParents;
+
+  private final Set<Change> returned;
 
   /** The key hashes of the dropped updates that a returned row has taken in after all. */
-  private final Set<Long> rescued = new HashSet<>();
+  private final Set<Long> rescued;
 
-  /**
-   * A step that is taken back if its cause is.
-   *
-   * @param endsWith whether the cause is gone, given the causing change's row
-   */
+  private record Step(Change cause, int number) {}
+
+  /** A step that is taken back once its cause is again the parent that these values name. */
   private record Consequence(
-      Change change, RowImage before, RowImage after, Predicate<RowImage> endsWith) {}
+      Change change,
+      RowImage before,
+      RowImage after,
+      Reference reference,
+      List<SqliteValue> values) {}
 
   Draft(ApplyTransaction tx, WriterWindow window, Applying applying) {
     this.tx = tx;
@@ -62,6 +66,22 @@ public final class Draft {
     this.applying = applying;
     this.window = window;
     this.fit = new Fit(tx, applying.changes().origin());
+    Scratch scratch = tx.merging().scratch();
+    this.entries = scratch.map();
+    this.steps = scratch.map();
+    this.consequences = scratch.map();
+    this.survivors = scratch.map();
+    this.notUndone = scratch.map();
+    this.departures = scratch.map();
+    this.inserts = scratch.map();
+    this.dropped = scratch.map();
+    this.droppedParents = scratch.set();
+    this.returned = scratch.set();
+    this.rescued = scratch.set();
+  }
+
+  Scratch scratch() {
+    return tx.merging().scratch();
   }
 
   Applying applying() {
@@ -74,15 +94,15 @@ public final class Draft {
 
   /** The change of a stored row, which is made if the change set has none. */
   Change of(RowImage stored) {
-    return fit.under(stored)
-        .orElseGet(() -> fit.add(new Change(stored, stored, Change.Source.CONSTRAINT)));
+    return fit.under(stored).orElseGet(() -> fit.add(stored, stored, Change.Source.CONSTRAINT));
   }
 
   void set(Change change, RowImage row) {
     fit.set(change, row);
-    List<Consequence> steps = consequences.getOrDefault(change, List.of());
-    for (Consequence step : List.copyOf(steps)) {
-      if (step.endsWith().test(row) && steps.remove(step)) {
+    for (int number = 1, last = steps.getOrDefault(change, 0); number <= last; number++) {
+      Consequence step = consequences.get(new Step(change, number));
+      if (step != null && step.reference().names(step.values(), row)) {
+        consequences.remove(new Step(change, number));
         takeBack(step);
       }
     }
@@ -97,11 +117,14 @@ public final class Draft {
     }
   }
 
-  /** The same as {@link #set}, but only for as long as another change needs it. */
-  void setFor(Change cause, Predicate<RowImage> endsWith, Change change, RowImage row) {
-    consequences
-        .computeIfAbsent(cause, it -> new ArrayList<>())
-        .add(new Consequence(change, change.row(), row, endsWith));
+  /**
+   * The same as {@link #set} for a child, but only for as long as its parent lacks these values.
+   */
+  void setFor(
+      Change parent, Reference reference, List<SqliteValue> values, Change change, RowImage row) {
+    consequences.put(
+        new Step(parent, steps.merge(parent, 1, Integer::sum)),
+        new Consequence(change, change.row(), row, reference, values));
     set(change, row);
   }
 
@@ -206,6 +229,9 @@ public final class Draft {
   /** The origin has this row, but its update has had no effect. */
   void dropped(RowImage sent) {
     dropped.put(sent.keyHash(), sent);
+    for (Reference reference : target.constraints().to(sent.table())) {
+      reference.to(sent).ifPresent(values -> droppedParents.add(Vacancies.key(reference, values)));
+    }
   }
 
   Optional<RowImage> droppedUnder(RowImage key) {
@@ -236,9 +262,7 @@ public final class Draft {
   /** Whether such a row is the parent that a child with these values has at the origin. */
   boolean isDroppedParent(Reference reference, List<SqliteValue> values) {
     return reference.parentKey(values).isEmpty()
-        && dropped.values().stream()
-            .anyMatch(
-                it -> it.table().equals(reference.parentTable()) && reference.names(values, it));
+        && droppedParents.contains(Vacancies.key(reference, values));
   }
 
   /** The key of the row that stands for a removed one. */
@@ -301,14 +325,14 @@ public final class Draft {
   }
 
   List<Conflict> notUndone() {
-    return List.copyOf(notUndone.values());
+    return tx.merging().scratch().list(notUndone.values().stream());
   }
 
   Map<Reason, Conflict> entries(Change change) {
-    return entries.computeIfAbsent(change, it -> new EnumMap<>(Reason.class));
+    return new Entries(entries, change);
   }
 
-  List<Conflict> entries() {
-    return entries.values().stream().flatMap(it -> it.values().stream()).toList();
+  Stream<Conflict> entries() {
+    return entries.values().stream().flatMap(List::stream);
   }
 }

@@ -7,15 +7,10 @@ import dev.marmot.sqlite.WriteResult;
 import dev.marmot.sqlite.apply.ApplyTransaction;
 import dev.marmot.sqlite.apply.Constraints;
 import dev.marmot.sqlite.apply.Constraints.Collision;
-import java.util.ArrayDeque;
+import dev.marmot.sqlite.file.scratch.Scratch;
 import java.util.ArrayList;
-import java.util.Deque;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 
@@ -39,11 +34,20 @@ public final class Fit {
   private final ApplyTransaction tx;
   private final Constraints constraints;
   private final int origin;
-  private final Map<Change, Place> places = new LinkedHashMap<>();
-  private final Map<Long, Change> byKey = new HashMap<>();
-  private final Map<Long, Change> byFormerKey = new HashMap<>();
-  private final Deque<Change> queue = new ArrayDeque<>();
-  private final Set<Change> unchecked = new LinkedHashSet<>();
+  private final Versions versions;
+  private final List<Change> changes;
+
+  /** By the number of each change. */
+  private final List<Place> places;
+
+  private final Map<Long, Change> byKey;
+  private final Map<Long, Change> byFormerKey;
+
+  /** Those from {@link #next} on wait to be written. */
+  private final List<Change> queue;
+
+  private int next;
+  private Set<Change> unchecked;
 
   /**
    * Where a change stands in its table.
@@ -60,30 +64,41 @@ public final class Fit {
     this.tx = tx;
     this.constraints = tx.merging().constraints();
     this.origin = origin;
+    Scratch scratch = tx.merging().scratch();
+    this.versions = new Versions(scratch);
+    this.changes = scratch.list();
+    this.places = scratch.list();
+    this.byKey = scratch.map();
+    this.byFormerKey = scratch.map();
+    this.queue = scratch.list();
+    this.unchecked = scratch.set();
   }
 
   /** Adds a change whose former row is stored. */
   @CanIgnoreReturnValue
-  public Change add(Change change) {
-    return add(change, change.former());
+  public Change add(RowImage former, RowImage wanted, Change.Source source) {
+    return add(former, wanted, source, former);
   }
 
   @CanIgnoreReturnValue
-  public Change add(Change change, RowImage stored) {
-    places.put(change, new Place(stored, true, false));
+  Change add(RowImage former, RowImage wanted, Change.Source source, RowImage stored) {
+    Change change = versions.add(former, wanted, source);
+    changes.add(change);
+    places.add(new Place(stored, false, false));
     if (!stored.tombstone()) {
       byKey.put(stored.keyHash(), change);
     }
-    if (!change.isNew()) {
-      byFormerKey.put(change.former().keyHash(), change);
+    if (!former.tombstone()) {
+      byFormerKey.put(former.keyHash(), change);
     }
-    enqueue(change);
+    unchecked.add(change);
+    queue.add(change);
     return change;
   }
 
   /** The change is to have another row. */
   public void set(Change change, RowImage row) {
-    change.versions().add(row);
+    versions.give(change.number(), row);
     enqueue(change);
   }
 
@@ -92,18 +107,18 @@ public final class Fit {
     Place place = place(change);
     unchecked.add(change);
     if (place.settled()) {
-      places.put(change, new Place(place.stored(), false, place.vacated()));
+      places.set(change.number(), new Place(place.stored(), false, place.vacated()));
       queue.add(change);
     }
   }
 
   private Place place(Change change) {
-    return Objects.requireNonNull(places.get(change));
+    return places.get(change.number());
   }
 
   /** In the order in which they were added. */
-  Set<Change> changes() {
-    return places.keySet();
+  List<Change> changes() {
+    return changes;
   }
 
   /** The change whose row is stored under a key. */
@@ -123,15 +138,15 @@ public final class Fit {
 
   /** Whether that is so for all changes. */
   boolean isSettled() {
-    return queue.isEmpty();
+    return next == queue.size();
   }
 
   /** Returns the changes that were added, or have got another row, since the last call. */
-  public List<Change> write(Rules rules) {
-    while (!queue.isEmpty()) {
-      Change change = queue.remove();
+  public Set<Change> write(Rules rules) {
+    while (!isSettled()) {
+      Change change = queue.get(next++);
       Place place = place(change);
-      places.put(change, new Place(place.stored(), true, place.vacated()));
+      places.set(change.number(), new Place(place.stored(), true, place.vacated()));
       try {
         if (change.row().tombstone()) {
           remove(change);
@@ -142,8 +157,8 @@ public final class Fit {
         rules.refused(change, e.reason());
       }
     }
-    List<Change> changed = List.copyOf(unchecked);
-    unchecked.clear();
+    Set<Change> changed = unchecked;
+    unchecked = tx.merging().scratch().set();
     return changed;
   }
 
@@ -168,7 +183,7 @@ public final class Fit {
     if (tx.row(row).write() instanceof WriteResult.Refused refused) {
       rules.refused(change, refused.reason());
     } else {
-      places.put(change, new Place(row, true, false));
+      places.set(change.number(), new Place(row, true, false));
       byKey.put(row.keyHash(), change);
     }
   }
@@ -187,16 +202,16 @@ public final class Fit {
   /** A row that stays under its key keeps its rowid. */
   private void makeRoom(Change other, RowImage wanted) {
     RowImage stored = place(other).stored();
-    RowImage next = isSettled(other) ? other.former() : other.row();
+    RowImage coming = isSettled(other) ? other.former() : other.row();
     boolean stays =
-        !next.tombstone()
-            && next.keyHash() == stored.keyHash()
+        !coming.tombstone()
+            && coming.keyHash() == stored.keyHash()
             && wanted.keyHash() != stored.keyHash();
     if (stays) {
-      tx.row(next).vacate();
+      tx.row(coming).vacate();
     }
     if (stays && tx.row(stored).stored().isEmpty()) {
-      places.put(other, new Place(stored, isSettled(other), true));
+      places.set(other.number(), new Place(stored, isSettled(other), true));
     } else {
       remove(other);
     }
@@ -208,7 +223,7 @@ public final class Fit {
     if (!stored.tombstone()) {
       tx.row(stored).delete();
       byKey.remove(stored.keyHash());
-      places.put(change, new Place(stored.keyOnly(), isSettled(change), false));
+      places.set(change.number(), new Place(stored.keyOnly(), isSettled(change), false));
     }
   }
 

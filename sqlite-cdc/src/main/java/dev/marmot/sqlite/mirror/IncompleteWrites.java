@@ -10,9 +10,6 @@ import dev.marmot.sqlite.RowPatches;
 import dev.marmot.sqlite.apply.ApplyTransaction;
 import dev.marmot.sqlite.apply.MissingValues;
 import dev.marmot.sqlite.apply.MissingValues.Gap;
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -31,12 +28,12 @@ final class IncompleteWrites {
   private final RowHistory history;
 
   /** By key hash, the rows that differ from what a file makes of the sent ones. */
-  private final Map<Long, RowImage> completed = new LinkedHashMap<>();
+  private final Map<Long, RowImage> completed;
 
   /** By key hash, the sent rows for which there is no value. */
-  private final Map<Long, RowImage> lacking = new HashMap<>();
+  private final Map<Long, RowImage> lacking;
 
-  private final Map<Long, Conflict> undone = new LinkedHashMap<>();
+  private final Map<Long, Conflict> undone;
 
   IncompleteWrites(ApplyTransaction tx, Applying applying, Draft draft, RowHistory history) {
     this.tx = tx;
@@ -45,15 +42,21 @@ final class IncompleteWrites {
     this.position = applying.position();
     this.draft = draft;
     this.history = history;
+    this.completed = tx.merging().scratch().map();
+    this.lacking = tx.merging().scratch().map();
+    this.undone = tx.merging().scratch().map();
   }
 
   /** Call before anything is written. */
   List<RowImage> complete(List<RowImage> rows) {
-    Map<Long, RowImage> formerKeys = new HashMap<>();
+    if (rows.stream().allMatch(it -> missing.gaps(it).isEmpty())) {
+      return rows;
+    }
+    Map<Long, RowImage> formerKeys = tx.merging().scratch().map();
     rows.stream()
         .filter(it -> !it.edit().newKey().isEmpty())
         .forEach(it -> formerKeys.put(tx.under(it, it.edit().newKey()).keyHash(), it));
-    return rows.stream().map(it -> complete(it, formerKeys)).toList();
+    return tx.merging().scratch().list(rows.stream().map(it -> complete(it, formerKeys)));
   }
 
   private RowImage complete(RowImage sent, Map<Long, RowImage> formerKeys) {
@@ -109,9 +112,9 @@ final class IncompleteWrites {
     Stream.of(decision.merged(), decision.kept(), decision.derived())
         .flatMap(List::stream)
         .forEach(it -> completed.remove(it.keyHash()));
-    List<RowImage> merged = new ArrayList<>(decision.merged());
+    List<RowImage> merged = tx.merging().scratch().list(decision.merged().stream());
     completed.values().forEach(it -> merged.add(it.content()));
-    List<Conflict> conflicts = new ArrayList<>();
+    List<Conflict> conflicts = tx.merging().scratch().list();
     for (Conflict entry : decision.conflicts()) {
       long key = entry.losing().keyHash();
       boolean own = entry.losingOrigin() == changes.origin();

@@ -14,11 +14,9 @@ import dev.marmot.sqlite.apply.MergeTarget;
 import dev.marmot.sqlite.apply.Reference;
 import dev.marmot.sqlite.mirror.Vacancies.Vacancy;
 import java.util.ArrayList;
-import java.util.HashSet;
-import java.util.LinkedHashSet;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
-import java.util.SequencedSet;
 import java.util.Set;
 import java.util.function.Predicate;
 
@@ -38,10 +36,12 @@ final class OrphanRules {
   private final UsedParents usedParents;
 
   /** No row is given the same version twice, so the rounds end. */
-  private final Set<List<Object>> tried = new HashSet<>();
+  private final Set<List<Object>> tried;
 
   /** The changes in which a remedy for one reference has changed another one. */
-  private final SequencedSet<Change> strays = new LinkedHashSet<>();
+  private final List<Change> strays;
+
+  private int checkedStrays;
 
   /** A stored row and one of its references. */
   private record Child(RowImage row, Reference reference, List<SqliteValue> values) {
@@ -74,12 +74,14 @@ final class OrphanRules {
     this.origin = origin;
     this.draft = draft;
     this.history = history;
-    this.vacancies = new Vacancies(target.constraints());
+    this.vacancies = new Vacancies(tx);
+    this.tried = tx.merging().scratch().set();
+    this.strays = tx.merging().scratch().list();
     this.usedParents = new UsedParents(tx, window, draft, history, vacancies);
   }
 
   /** Gives other rows to some changes; those are checked again once they are written. */
-  void check(List<Change> written) {
+  void check(Collection<Change> written) {
     if (!target.keeps(MergeRule.ORPHANS_ARE_RESOLVED)) {
       return;
     }
@@ -93,8 +95,8 @@ final class OrphanRules {
       }
     }
     // A stray's parent may be about to follow, too.
-    while (draft.fit().isSettled() && !strays.isEmpty()) {
-      Change stray = strays.removeFirst();
+    while (draft.fit().isSettled() && checkedStrays < strays.size()) {
+      Change stray = strays.get(checkedStrays++);
       target.constraints().from(stray.row().table()).stream()
           .flatMap(
               it -> it.of(stray.row()).map(values -> new Child(stray.row(), it, values)).stream())
@@ -282,8 +284,7 @@ final class OrphanRules {
     }
     Optional<Vacancy> vacancy = fate.vacancy().filter(Vacancy::isFormer);
     if (vacancy.isPresent()) {
-      draft.setFor(
-          vacancy.get().parent(), it -> child.reference().names(child.values(), it), change, row);
+      draft.setFor(vacancy.get().parent(), child.reference(), child.values(), change, row);
     } else {
       draft.set(change, row);
     }

@@ -6,11 +6,9 @@ import dev.marmot.sqlite.Decision;
 import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
+import dev.marmot.sqlite.file.scratch.Scratch;
 import dev.marmot.sqlite.mirror.Resolver.Effect;
 import dev.marmot.sqlite.mirror.Resolver.Resolution;
-import java.util.ArrayList;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -23,20 +21,34 @@ import java.util.stream.Stream;
  */
 final class Outcomes {
   private final Draft draft;
-  private final Map<Long, Sent> sent = new LinkedHashMap<>();
-  private final List<Sent> redirected = new ArrayList<>();
-  private final List<Conflict> conflicts = new ArrayList<>();
+  private final Scratch scratch;
+  private final Map<Long, Sent> sent;
+  private final List<Sent> redirected;
+  private final List<Conflict> conflicts;
 
   /** The key hashes of the inserts that mean the ordered row. */
-  private final Set<Long> joining = new HashSet<>();
+  private final Set<Long> joining;
 
-  /**
-   * @param effective false if the mirror has not used it under its key
-   */
-  private record Sent(Resolution resolved, Optional<Change> change, boolean effective) {}
+  /** What counts of a {@link Resolution}, with the change that it has led to. */
+  private record Sent(
+      Effect effect,
+      RowImage image,
+      RowImage ordered,
+      RowImage result,
+      List<Conflict> losses,
+      Optional<Change> change) {
+    Sent with(Change other) {
+      return new Sent(effect, image, ordered, result, losses, Optional.of(other));
+    }
+  }
 
   Outcomes(Draft draft) {
     this.draft = draft;
+    this.scratch = draft.scratch();
+    this.sent = scratch.map();
+    this.redirected = scratch.list();
+    this.conflicts = scratch.list();
+    this.joining = scratch.set();
   }
 
   /** What was under its key before the change set. */
@@ -46,20 +58,20 @@ final class Outcomes {
 
   /** A row of the change set has no effect under its key, and loses nothing there. */
   void ignored(Resolution one) {
-    Resolution silent =
-        new Resolution(Effect.DROPPED, one.sent(), one.key(), ordered(one), List.of());
-    sent.putIfAbsent(one.sent().keyHash(), new Sent(silent, Optional.empty(), false));
+    sent.putIfAbsent(
+        one.sent().keyHash(),
+        new Sent(
+            Effect.DROPPED, one.sent(), ordered(one), ordered(one), List.of(), Optional.empty()));
   }
 
   /** Call after {@link #ignored}: the row that had left this key is back by that change. */
   void returned(Resolution left, Change change) {
-    sent.computeIfPresent(
-        left.sent().keyHash(), (key, it) -> new Sent(it.resolved(), Optional.of(change), false));
+    sent.computeIfPresent(left.sent().keyHash(), (key, it) -> it.with(change));
   }
 
   /** A row of the change set, or one that was redirected to another key after {@link #ignored}. */
   void add(Resolution one, Optional<Change> change, boolean underItsKey) {
-    Sent row = new Sent(one, change, one.effect() != Effect.DROPPED);
+    Sent row = new Sent(one.effect(), one.sent(), ordered(one), one.result(), one.losses(), change);
     if (underItsKey) {
       sent.put(one.sent().keyHash(), row);
     } else {
@@ -78,17 +90,17 @@ final class Outcomes {
 
   Decision decision() {
     Fit fit = draft.fit();
-    List<RowImage> merged = new ArrayList<>();
-    List<RowImage> kept = new ArrayList<>();
-    Map<Long, RowImage> derived = new LinkedHashMap<>();
+    List<RowImage> merged = scratch.list();
+    List<RowImage> kept = scratch.list();
+    Map<Long, RowImage> derived = scratch.map();
     for (Change change : fit.changes()) {
       Stream.of(change.former(), change.row())
           .filter(it -> !it.tombstone())
           .forEach(key -> netChange(key).ifPresent(it -> derived.put(key.keyHash(), it)));
     }
     for (Sent row : sent.values()) {
-      RowImage image = row.resolved().sent();
-      RowImage now = now(image, ordered(row.resolved()));
+      RowImage image = row.image();
+      RowImage now = now(image, row.ordered());
       boolean changed = derived.containsKey(image.keyHash());
       if (changed && !isOwnWork(row, now)) {
         row.change()
@@ -99,7 +111,7 @@ final class Outcomes {
       RowImage net = derived.remove(image.keyHash());
       if (joining.contains(image.keyHash()) && !now.tombstone() && isOwnWork(row, now)) {
         merged.add(now.content().edited(Edit.WHOLE, false));
-      } else if (!changed && !(row.effective() && isAsResolved(row, now))) {
+      } else if (!changed && !(row.effect() != Effect.DROPPED && isAsResolved(row, now))) {
         kept.add(row.change().map(it -> linked(now, it)).orElse(now));
       } else if (net != null && !net.edit().newKey().equals(image.edit().newKey())) {
         merged.add(net);
@@ -108,20 +120,20 @@ final class Outcomes {
       }
     }
     Stream.concat(sent.values().stream(), redirected.stream())
-        .filter(it -> !draft.isRescued(it.resolved().sent()))
+        .filter(it -> !draft.isRescued(it.image()))
         .forEach(this::logLosses);
-    conflicts.addAll(draft.entries());
-    return new Decision(merged, kept, List.copyOf(derived.values()), conflicts, draft.notUndone());
+    draft.entries().forEach(conflicts::add);
+    return new Decision(
+        merged, kept, scratch.list(derived.values().stream()), conflicts, draft.notUndone());
   }
 
   private static boolean isAsResolved(Sent row, RowImage now) {
-    return row.resolved().sent().tombstone() == now.tombstone()
-        && Change.same(now, Objects.requireNonNull(row.resolved().result()));
+    return row.image().tombstone() == now.tombstone() && Change.same(now, row.result());
   }
 
   /** Whether the key has what the row's own change has made of it. */
   private boolean isOwnWork(Sent row, RowImage now) {
-    RowImage image = row.resolved().sent();
+    RowImage image = row.image();
     return row.change().isPresent()
         && (image.tombstone() ? now.tombstone() : draft.fit().under(image).equals(row.change()));
   }
@@ -172,16 +184,16 @@ final class Outcomes {
 
   /** The {@link Resolver}'s entries, less those of values that are back since. */
   private void logLosses(Sent row) {
-    for (Conflict entry : row.resolved().losses()) {
+    for (Conflict entry : row.losses()) {
       Change change = row.change().orElse(null);
       if (change == null) {
         conflicts.add(entry);
       } else if (entry.reason() == Reason.UNDONE) {
         draft.entries(change).merge(Reason.UNDONE, entry, Draft::united);
-      } else if (row.resolved().effect() == Effect.MERGED) {
+      } else if (row.effect() == Effect.MERGED) {
         overwritten(entry, change).ifPresent(conflicts::add);
       } else {
-        replaced(entry, row.resolved().sent()).ifPresent(conflicts::add);
+        replaced(entry, row.image()).ifPresent(conflicts::add);
       }
     }
   }

@@ -78,10 +78,9 @@ final class RepeatedSeeds {
       return;
     }
     Set<Long> seeds =
-        changes.rows().stream()
-            .filter(RepeatedSeeds::isSeed)
-            .map(RowImage::keyHash)
-            .collect(Collectors.toSet());
+        tx.merging()
+            .scratch()
+            .set(changes.rows().stream().filter(RepeatedSeeds::isSeed).map(RowImage::keyHash));
     Map<String, List<Change>> later =
         draft.fit().changes().stream()
             .filter(it -> it.isNew() && !it.row().tombstone() && seeds.contains(it.row().keyHash()))
@@ -89,7 +88,7 @@ final class RepeatedSeeds {
             .collect(
                 Collectors.groupingBy(
                     it -> it.row().table(), LinkedHashMap::new, Collectors.toList()));
-    Set<Long> sent = changes.rows().stream().map(RowImage::keyHash).collect(Collectors.toSet());
+    Set<Long> sent = tx.merging().scratch().set(changes.rows().stream().map(RowImage::keyHash));
     for (List<RowImage> keys : new EarlierValues(tx).seedsUnseenBy(changes, window)) {
       Map<String, List<RowImage>> earlier =
           keys.stream()

@@ -11,12 +11,10 @@ import dev.marmot.sqlite.apply.Constraints;
 import dev.marmot.sqlite.apply.Reference;
 import dev.marmot.sqlite.mirror.Vacancies.Vacancy;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -33,10 +31,10 @@ final class UsedParents {
   private final Vacancies vacancies;
 
   /** By key hash, the parents that have returned. None returns twice, so the rounds end. */
-  private final Map<Long, Change> returned = new HashMap<>();
+  private final Map<Long, Change> returned;
 
-  /** For each reference, the key hashes of the children that were deleted with a parent. */
-  private final Map<Reference, Map<Family, Set<Long>>> deleted = new HashMap<>();
+  /** For each reference, the key hashes of up to two children that were deleted with a parent. */
+  private final Map<Reference, Map<Family, List<Long>>> deleted = new HashMap<>();
 
   private record Family(long position, long file, List<Object> parent) {}
 
@@ -62,6 +60,7 @@ final class UsedParents {
     this.draft = draft;
     this.history = history;
     this.vacancies = vacancies;
+    this.returned = tx.merging().scratch().map();
   }
 
   /** Brings back a child's parent, and the parents that this one needs. False if it cannot. */
@@ -175,14 +174,14 @@ final class UsedParents {
   }
 
   private Stream<Long> deletedWith(Gone gone, Reference reference) {
-    Map<Family, Set<Long>> families = deleted.computeIfAbsent(reference, this::readDeleted);
+    Map<Family, List<Long>> families = deleted.computeIfAbsent(reference, this::readDeleted);
     return reference.to(gone.row()).stream()
         .map(values -> new Family(gone.position(), gone.file(), Vacancies.key(reference, values)))
-        .flatMap(family -> families.getOrDefault(family, Set.of()).stream());
+        .flatMap(family -> families.getOrDefault(family, List.of()).stream());
   }
 
-  private Map<Family, Set<Long>> readDeleted(Reference reference) {
-    Map<Family, Set<Long>> families = new HashMap<>();
+  private Map<Family, List<Long>> readDeleted(Reference reference) {
+    Map<Family, List<Long>> families = tx.merging().scratch().map();
     history
         .deletes(reference.childTable())
         .forEach(it -> add(families, reference, it.before(), it.position(), it.file()));
@@ -195,7 +194,7 @@ final class UsedParents {
   }
 
   private static void add(
-      Map<Family, Set<Long>> families,
+      Map<Family, List<Long>> families,
       Reference reference,
       RowImage child,
       long position,
@@ -203,7 +202,13 @@ final class UsedParents {
     reference
         .of(child)
         .map(values -> new Family(position, file, Vacancies.key(reference, values)))
-        .ifPresent(it -> families.computeIfAbsent(it, _ -> new HashSet<>()).add(child.keyHash()));
+        .ifPresent(
+            it ->
+                families.merge(
+                    it,
+                    List.of(child.keyHash()),
+                    (known, next) ->
+                        Stream.concat(known.stream(), next.stream()).distinct().limit(2).toList()));
   }
 
   private void undo(Gone gone, int winner) {
@@ -211,8 +216,7 @@ final class UsedParents {
     int loser = gone.change().isPresent() ? applying.changes().origin() : window.originOf(key);
     Change change =
         gone.change()
-            .orElseGet(
-                () -> draft.fit().add(new Change(key, gone.row().content(), Change.Source.WRITE)));
+            .orElseGet(() -> draft.fit().add(key, gone.row().content(), Change.Source.WRITE));
     gone.event().ifPresent(it -> draft.returned(change, it, gone.row().edit().isPatch()));
     draft.entries(change).clear();
     draft

@@ -3,17 +3,15 @@ package dev.marmot.sqlite.mirror;
 import com.google.common.collect.Lists;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.apply.ApplyTransaction;
 import dev.marmot.sqlite.apply.Constraints;
 import dev.marmot.sqlite.apply.Reference;
+import dev.marmot.sqlite.file.scratch.Scratch;
 import java.util.Collection;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The referenced values that the changes of one {@link Fit} have had, and have no longer. Confined
@@ -24,7 +22,8 @@ public final class Vacancies {
   private static final int PARENTS_PER_QUERY = 100;
 
   private final Constraints constraints;
-  private final Map<List<Object>, Set<Vacancy>> byValues = new HashMap<>();
+  private final Scratch scratch;
+  private final Map<List<Object>, List<Vacancy>> byValues;
 
   /** A version of a changed row. */
   public record Vacancy(Change parent, RowImage version) {
@@ -33,21 +32,27 @@ public final class Vacancies {
     }
   }
 
-  public Vacancies(Constraints constraints) {
-    this.constraints = constraints;
+  public Vacancies(ApplyTransaction tx) {
+    this.constraints = tx.merging().constraints();
+    this.scratch = tx.merging().scratch();
+    this.byValues = scratch.map();
   }
 
   /**
    * The stored rows that may have lost a parent by these changes: their own, and their children.
    */
-  public Collection<RowImage> suspects(List<Change> changes) {
-    Map<Long, RowImage> found = new LinkedHashMap<>();
-    changes.stream()
-        .collect(
-            Collectors.groupingBy(it -> it.former().table(), TreeMap::new, Collectors.toList()))
-        .forEach(
-            (table, parents) ->
-                constraints.to(table).forEach(reference -> addChildren(reference, parents, found)));
+  public Collection<RowImage> suspects(Collection<Change> changes) {
+    Map<Long, RowImage> found = scratch.map();
+    Map<String, List<Change>> parents = new TreeMap<>();
+    for (Change change : changes) {
+      String table = change.former().table();
+      if (!constraints.to(table).isEmpty()) {
+        parents.computeIfAbsent(table, _ -> scratch.list()).add(change);
+      }
+    }
+    parents.forEach(
+        (table, some) ->
+            constraints.to(table).forEach(reference -> addChildren(reference, some, found)));
     changes.stream()
         .map(Change::row)
         .filter(row -> !row.tombstone())
@@ -57,11 +62,10 @@ public final class Vacancies {
 
   private void addChildren(Reference reference, List<Change> parents, Map<Long, RowImage> found) {
     List<Vacancy> left =
-        parents.stream()
-            .flatMap(
-                parent -> parent.versions().stream().distinct().map(it -> new Vacancy(parent, it)))
-            .filter(it -> reference.to(it.version()).isPresent() && isOpen(it, reference))
-            .toList();
+        scratch.list(
+            parents.stream()
+                .flatMap(parent -> parent.versions().distinct().map(it -> new Vacancy(parent, it)))
+                .filter(it -> reference.to(it.version()).isPresent() && isOpen(it, reference)));
     for (List<Vacancy> some : Lists.partition(left, PARENTS_PER_QUERY)) {
       List<List<SqliteValue>> values =
           some.stream().map(it -> reference.to(it.version()).orElseThrow()).toList();
@@ -93,7 +97,10 @@ public final class Vacancies {
   }
 
   private void add(Reference reference, List<SqliteValue> values, Vacancy vacancy) {
-    byValues.computeIfAbsent(key(reference, values), it -> new LinkedHashSet<>()).add(vacancy);
+    byValues.merge(
+        key(reference, values),
+        List.of(vacancy),
+        (known, more) -> Stream.concat(known.stream(), more.stream()).distinct().toList());
   }
 
   /** Equal for the values that name one parent. */
@@ -108,7 +115,7 @@ public final class Vacancies {
   public List<Vacancy> of(Reference reference, List<SqliteValue> values) {
     return byValues.isEmpty()
         ? List.of()
-        : byValues.getOrDefault(key(reference, values), Set.of()).stream()
+        : byValues.getOrDefault(key(reference, values), List.of()).stream()
             .filter(it -> isOpen(it, reference))
             .toList();
   }

@@ -395,13 +395,16 @@ public final class Staging {
 
   /** Under a deferred key the table has an older row than the shadowed one, pending or not. */
   private static void removeDeferred(WriteSide side) throws SQLException {
-    for (RowImage key : side.kept().parked().deferred()) {
-      TableWriter table = side.tables().named(key.table());
-      if (table != null) {
-        side.triggers().suspend(table.schema());
-        table.delete(key.key());
-      }
-    }
+    side.kept()
+        .parked()
+        .deferred(
+            key -> {
+              TableWriter table = side.tables().named(key.table());
+              if (table != null) {
+                side.triggers().suspend(table.schema());
+                table.delete(key.key());
+              }
+            });
   }
 
   /** Under the pending rows that were removed is what the order log put there. */

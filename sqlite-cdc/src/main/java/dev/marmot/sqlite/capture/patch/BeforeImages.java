@@ -30,6 +30,7 @@ public final class BeforeImages implements AutoCloseable {
   private static final long WRITERS_MATTER_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   private final ReentrantLock lock = new ReentrantLock();
+  private final ReentrantLock turn = new ReentrantLock(true);
   private final StoreOptions options;
   private final PendingVersions versions;
 
@@ -68,6 +69,11 @@ public final class BeforeImages implements AutoCloseable {
   /** Whether a capture at this position has to wait for the mirror. */
   public boolean awaitsMirror(long position) {
     return active && mirror.isAwaitedAt(position);
+  }
+
+  /** Held by an apply transaction, or by the capture of a large transaction. Take it first. */
+  public ReentrantLock turn() {
+    return turn;
   }
 
   public void lock() {

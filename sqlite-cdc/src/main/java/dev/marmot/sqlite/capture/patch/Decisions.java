@@ -5,11 +5,12 @@ import dev.marmot.sqlite.Conflict.Reason;
 import dev.marmot.sqlite.Decision;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.file.codec.ChangeSetCodec;
+import dev.marmot.sqlite.file.codec.Slicer;
 import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.db.Statements;
+import dev.marmot.sqlite.file.scratch.Scratch;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -60,8 +61,8 @@ public final class Decisions {
 
   private void addRows(long position, long number, Part part, List<RowImage> images)
       throws SQLException {
-    if (!images.isEmpty()) {
-      bind(position, number, part, images).bind(5, "").bind(6, 0).bind(7, 0).updateOnce();
+    for (List<RowImage> piece : Slicer.slice(images)) {
+      bind(position, number, part, piece).bind(5, "").bind(6, 0).bind(7, 0).updateOnce();
     }
   }
 
@@ -83,7 +84,7 @@ public final class Decisions {
         .bind(4, ChangeSetCodec.encode(images));
   }
 
-  Decision find(long position, long number) throws SQLException {
+  Decision find(long position, long number, Scratch scratch) throws SQLException {
     Map<Part, List<RowImage>> rows = new EnumMap<>(Part.class);
     Map<Part, List<Conflict>> entries = new EnumMap<>(Part.class);
     find.bind(1, position)
@@ -93,10 +94,10 @@ public final class Decisions {
               Part part = Part.valueOf(row.text(0));
               List<RowImage> images = ChangeSetCodec.decode(row.bytes(1));
               if (row.text(2).isEmpty()) {
-                rows.put(part, images);
+                rows.computeIfAbsent(part, _ -> scratch.list()).addAll(images);
               } else {
                 entries
-                    .computeIfAbsent(part, it -> new ArrayList<>())
+                    .computeIfAbsent(part, _ -> scratch.list())
                     .add(
                         Conflict.of(
                             images,

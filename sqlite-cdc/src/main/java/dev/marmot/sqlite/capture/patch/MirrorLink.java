@@ -7,6 +7,7 @@ import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.file.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.file.codec.CodecException;
 import dev.marmot.sqlite.file.db.SqliteReplicationException;
+import dev.marmot.sqlite.file.scratch.Scratch;
 import dev.marmot.sqlite.schema.NameIds;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -172,17 +173,18 @@ public final class MirrorLink {
   }
 
   /** The read transaction lasts until {@link #release}. A failure counts as {@link #damage}. */
-  public Decision decision(long position, long number) throws SQLException {
+  public Decision decision(long position, long number, Scratch scratch) throws SQLException {
     keeper.catchUp(position);
-    return storedDecision(position, number);
+    return storedDecision(position, number, scratch);
   }
 
-  private synchronized Decision storedDecision(long position, long number) throws SQLException {
+  private synchronized Decision storedDecision(long position, long number, Scratch scratch)
+      throws SQLException {
     try {
       if (rows == null || damage.get() != null || !rows.covers(position)) {
         throw new SQLException("the mirror lacks position " + position, damage.get());
       }
-      return rows.decisions().find(position, number);
+      return rows.decisions().find(position, number, scratch);
     } catch (SQLException | RuntimeException e) {
       damaged(e);
       throw e;

@@ -3,9 +3,9 @@ package dev.marmot.sqlite.file.kept;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.file.db.Query;
+import dev.marmot.sqlite.file.db.SqlConsumer;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.LongConsumer;
@@ -73,13 +73,11 @@ public final class ParkedRows implements AutoCloseable {
     return position < 0 ? OptionalLong.empty() : OptionalLong.of(position);
   }
 
-  /** The deferred keys, as tombstones. */
-  public List<RowImage> deferred() throws SQLException {
-    List<RowImage> found = new ArrayList<>();
+  /** Visits the deferred keys, as tombstones. */
+  public void deferred(SqlConsumer<RowImage> visitor) throws SQLException {
     if (any) {
-      deferred.forEach(row -> found.add(Images.of(row.bytes(0))));
+      deferred.forEach(row -> visitor.accept(Images.of(row.bytes(0))));
     }
-    return found;
   }
 
   public void remove(RowKey key) throws SQLException {
