@@ -20,6 +20,8 @@ import java.util.function.UnaryOperator;
  *     has given the key, too, the row gets another one
  * @param originRowid its rowid in the file of a single writer, where the table has another key;
  *     otherwise {@link #ANY_ROWID}
+ * @param writtenMillis when an application wrote the row last, since 1970 by its origin's clock; 0
+ *     if that is not known
  */
 public record RowImage(
     TableShape shape,
@@ -33,7 +35,8 @@ public record RowImage(
     boolean movable,
     KeyOwnership ownership,
     Edit edit,
-    long originRowid) {
+    long originRowid,
+    long writtenMillis) {
 
   /** Each node chooses the rowid. */
   public static final long ANY_ROWID = Long.MIN_VALUE;
@@ -68,7 +71,7 @@ public record RowImage(
       Edit edit) {
     this(
         shape, key, values, tombstone, over, keyHash, inserted, resent, movable, ownership, edit,
-        ANY_ROWID);
+        ANY_ROWID, 0);
   }
 
   /** An image that does not say what was done to its row. */
@@ -138,7 +141,8 @@ public record RowImage(
         movable,
         how.isPatch() ? KeyOwnership.NONE : ownership,
         how,
-        originRowid);
+        originRowid,
+        writtenMillis);
   }
 
   /** Whether it may stand for a row that was inserted and deleted before any node saw it. */
@@ -192,25 +196,81 @@ public record RowImage(
         resent,
         movable,
         ownership,
-        edit);
+        edit,
+        ANY_ROWID,
+        writtenMillis);
   }
 
   /** The same with what is known of its key. */
   public RowImage numbered(boolean mayMove, KeyOwnership block) {
     return new RowImage(
-        shape, key, values, tombstone, over, keyHash, inserted, resent, mayMove, block, edit);
+        shape,
+        key,
+        values,
+        tombstone,
+        over,
+        keyHash,
+        inserted,
+        resent,
+        mayMove,
+        block,
+        edit,
+        ANY_ROWID,
+        writtenMillis);
   }
 
   /** The same with whether its key was free at its origin. */
   public RowImage inserted(boolean isNew) {
     return new RowImage(
-        shape, key, values, tombstone, over, keyHash, isNew, resent, movable, ownership, edit);
+        shape,
+        key,
+        values,
+        tombstone,
+        over,
+        keyHash,
+        isNew,
+        resent,
+        movable,
+        ownership,
+        edit,
+        ANY_ROWID,
+        writtenMillis);
   }
 
   /** The same, and its origin had seen nothing of what is under the key. */
   public RowImage unseeing() {
     return new RowImage(
-        shape, key, values, tombstone, true, keyHash, inserted, resent, movable, ownership, edit);
+        shape,
+        key,
+        values,
+        tombstone,
+        true,
+        keyHash,
+        inserted,
+        resent,
+        movable,
+        ownership,
+        edit,
+        ANY_ROWID,
+        writtenMillis);
+  }
+
+  /** The same with the time of its newest write. */
+  public RowImage writtenAt(long millis) {
+    return new RowImage(
+        shape,
+        key,
+        values,
+        tombstone,
+        over,
+        keyHash,
+        inserted,
+        resent,
+        movable,
+        ownership,
+        edit,
+        originRowid,
+        millis);
   }
 
   /** The same with other values. Without any, a patch still names the columns that it changes. */
@@ -227,7 +287,8 @@ public record RowImage(
         movable,
         ownership,
         other.isEmpty() ? edit.withoutValues() : edit,
-        originRowid);
+        originRowid,
+        writtenMillis);
   }
 
   /** The key, where it is one integer. */

@@ -119,7 +119,8 @@ final class CaptureTable implements AutoCloseable {
             Edit.NONE,
             withRowid && schema.keyKind() == TableSchema.KeyKind.DECLARED
                 ? row.rowid()
-                : RowImage.ANY_ROWID);
+                : RowImage.ANY_ROWID,
+            0);
   }
 
   private RowImage.KeyOwnership ownership(Changed changed) throws SQLException {

@@ -121,7 +121,7 @@ public final class FormatOneFile {
     }
     rebuild(
         OwnTable.CHANGE_LOG,
-        "seq,tbl," + HookSql.MARK + " AS mark," + String.join(",", keys),
+        "seq,tbl," + HookSql.MARK + " AS mark,NULL AS time," + String.join(",", keys),
         keys.subList(2, keys.size()).toArray(String[]::new));
     for (TableSchema table : schema.tables().values()) {
       if (table.movable() && table.id() > 0) {

@@ -4,6 +4,7 @@ import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.db.SchemaEdit;
 import dev.marmot.sqlite.file.db.Statements;
 import dev.marmot.sqlite.file.triggers.HookSql;
+import dev.marmot.sqlite.file.triggers.HookTables;
 import dev.marmot.sqlite.schema.SchemaReader;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
@@ -13,13 +14,14 @@ import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 
 /**
  * Rewrites the tables and triggers that an earlier release created: columns without a type, the
- * default and the ranges of the change log's {@code mark}, and the triggers for displaced rows.
- * Stateless.
+ * default and the ranges of the change log's {@code mark}, its missing {@code time}, and the
+ * triggers for displaced rows. Stateless.
  *
  * <p>The texts are edited in {@code sqlite_schema}, which changes no row. The triggers keep their
  * places there ({@code TriggerMarker}), and the remembered schema cookie advances with the file's,
@@ -31,6 +33,11 @@ final class OlderTexts {
       Pattern.compile(
           "(INSERT INTO " + HookSql.LOG + "\\()(tbl(?:,k\\d+)+\\) (?:VALUES\\(|SELECT ))");
 
+  private static final Pattern UNTIMED =
+      Pattern.compile(
+          "(INSERT INTO "
+              + HookSql.LOG
+              + "\\(mark,)(tbl(?:,k\\d+)+\\) (?:VALUES\\(|SELECT )[^,]+,)");
   private static final Pattern FORMER_KEY =
       Pattern.compile("(?<=SELECT )" + Pattern.quote(HookSql.MARK) + "(?=,\\d+,OLD\\.)");
 
@@ -43,6 +50,37 @@ final class OlderTexts {
   static void rewrite(Connection connection) throws SQLException {
     rewriteFormatTwo(connection);
     OlderBlocks.rewrite(connection);
+    addTimes(connection);
+  }
+
+  /**
+   * The rows that the change log has already get no time, so they are older than any that has one.
+   */
+  private static void addTimes(Connection connection) throws SQLException {
+    Map<String, String> texts = new HashMap<>();
+    boolean hasColumn = HookTables.hasTimes(connection);
+    try (Query query =
+        new Query(
+            connection,
+            "SELECT name, sql FROM main.sqlite_schema WHERE name=?1 OR (type='trigger' AND name GLOB '__marmot_*')")) {
+      query
+          .bind(1, HookSql.LOG)
+          .forEach(
+              row -> {
+                String old = row.text(1);
+                String text =
+                    row.text(0).equals(HookSql.LOG) && !hasColumn
+                        ? old.substring(0, old.lastIndexOf(')')) + ", time BLOB)"
+                        : UNTIMED.matcher(old).replaceAll("$1time,$2" + HookSql.TIME + ",");
+                if (!text.equals(old)) {
+                  texts.put(row.text(0), text);
+                }
+              });
+    }
+    if (!texts.isEmpty()) {
+      SchemaEdit.run(connection, 1, () -> write(connection, texts, Map.of(), List.of()));
+      Statements.execute(connection, "UPDATE main.__marmot_schema SET cookie=cookie+1");
+    }
   }
 
   private static void rewriteFormatTwo(Connection connection) throws SQLException {

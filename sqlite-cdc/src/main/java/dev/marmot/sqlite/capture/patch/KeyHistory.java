@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class KeyHistory {
   /** About what the objects of a key, of a version and of an array take on the heap. */
-  private static final int KEY_BYTES = 200;
+  private static final int KEY_BYTES = 208;
 
   private static final int VERSION_BYTES = 56;
   private static final int ARRAY_BYTES = 20;
@@ -53,6 +53,9 @@ final class KeyHistory {
   private long oldest;
   private long newest;
   private boolean deleted;
+
+  /** The time of the newest write that has one; 0 for none. */
+  private long writtenMillis;
 
   /** The newest change set whose version was forgotten; it may still be on its way. */
   private long forgottenUpTo;
@@ -148,6 +151,10 @@ final class KeyHistory {
     return newest;
   }
 
+  long writtenMillis() {
+    return writtenMillis;
+  }
+
   /** Whether the newest write, apart from resends, is a delete. */
   boolean isDeleted() {
     return deleted;
@@ -159,7 +166,8 @@ final class KeyHistory {
   }
 
   /** The next change log row of the key. */
-  void logged(long seq, ChangeLog.Cause cause, ChangeLog.Effect effect) {
+  void logged(long seq, ChangeLog.Cause cause, ChangeLog.Effect effect, long millis) {
+    writtenMillis = millis == 0 ? writtenMillis : millis;
     oldest = oldest == 0 ? seq : oldest;
     newest = seq;
     if (effect == ChangeLog.Effect.LOST) {
@@ -522,7 +530,7 @@ final class KeyHistory {
     out.put((byte) (created ? 1 : 0)).put((byte) (deleted ? 1 : 0));
     out.putLong(oldest).putLong(newest).putLong(forgottenUpTo).putLong(insert).putLong(reinsert);
     out.putLong(resend).putLong(update).putLong(moved).putLong(detached);
-    out.putLong(afresh).put((byte) (lost ? 1 : 0));
+    out.putLong(writtenMillis).putLong(afresh).put((byte) (lost ? 1 : 0));
     sent.forEach(it -> put(out.putLong(it.maxSeq()).putLong(it.upTo()), it.image()));
     return Arrays.copyOf(out.array(), out.position());
   }
@@ -542,6 +550,7 @@ final class KeyHistory {
     history.update = in.getLong();
     history.moved = in.getLong();
     history.detached = in.getLong();
+    history.writtenMillis = in.getLong();
     history.afresh = in.getLong();
     history.lost = in.get() != 0;
 

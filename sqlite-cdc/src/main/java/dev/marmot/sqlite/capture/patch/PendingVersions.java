@@ -167,7 +167,7 @@ final class PendingVersions {
               if (!key.contains(SqliteValue.Null.NULL)) {
                 note(
                     new RowImage(table.shape(), key, List.of(), true, false, table.keyHash(key)),
-                    new Write(table, seq, cause, log.effect(row, cause)),
+                    new Write(table, seq, cause, log.effect(row, cause), log.writtenMillis(row)),
                     counts);
               }
             }
@@ -179,7 +179,7 @@ final class PendingVersions {
   }
 
   private record Write(
-      TrackedTable table, long seq, ChangeLog.Cause cause, ChangeLog.Effect effect) {}
+      TrackedTable table, long seq, ChangeLog.Cause cause, ChangeLog.Effect effect, long millis) {}
 
   private void note(RowImage key, Write write, boolean counts) throws SQLException {
     keys.trim();
@@ -190,7 +190,7 @@ final class PendingVersions {
     KeyHistory history = known == null ? begin(key, write, counts) : known;
     boolean adds =
         write.effect() != ChangeLog.Effect.UNKNOWN || known == null || !history.keptItsTriggers();
-    history.logged(write.seq(), write.cause(), write.effect());
+    history.logged(write.seq(), write.cause(), write.effect(), write.millis());
     Increments.Update added = increments;
     if (adds) {
       history.added(added != null && added.seq() == write.seq() ? added : null);

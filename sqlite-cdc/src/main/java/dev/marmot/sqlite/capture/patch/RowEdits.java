@@ -103,8 +103,11 @@ public final class RowEdits {
     List<RowImage> sent = new ArrayList<>(rows.size());
     Map<TableShape, RowImage> largestTransient = new LinkedHashMap<>();
     for (int i = 0; i < rows.size(); i++) {
-      RowImage row = described.get(i);
       KeyHistory history = histories.get(i);
+      RowImage row = described.get(i);
+      if (history != null && !row.resent() && row.edit().kind() != Edit.Kind.NONE) {
+        row = row.writtenAt(history.writtenMillis());
+      }
       if (history != null && isTransient(row, history, afterSeq)) {
         largestTransient.merge(row.shape(), row, BinaryOperator.maxBy(BY_ROWID));
       } else {

@@ -7,6 +7,7 @@ import dev.marmot.sqlite.file.db.Statements;
 import dev.marmot.sqlite.file.db.Waiting;
 import dev.marmot.sqlite.file.table.RowReader;
 import dev.marmot.sqlite.file.triggers.HookSql;
+import dev.marmot.sqlite.file.triggers.HookTables;
 import dev.marmot.sqlite.file.triggers.Hooks;
 import dev.marmot.sqlite.file.triggers.IncrementSql;
 import dev.marmot.sqlite.file.triggers.StandbyTrigger;
@@ -22,6 +23,14 @@ import java.util.stream.IntStream;
 
 /** Reads the change log through one connection. Confined to the thread of that connection. */
 public final class ChangeLog implements AutoCloseable {
+  private static final String KEY_COLUMNS =
+      " FROM pragma_table_info('__marmot_change_log','main') WHERE name GLOB 'k[0-9]*'";
+
+  /** The Julian day at which 1970 begins. */
+  private static final double EPOCH_DAY = 2_440_587.5;
+
+  private static final double DAY_MILLIS = 86_400_000;
+
   private final Query tail;
   private final Query within;
   private final Query one;
@@ -55,12 +64,7 @@ public final class ChangeLog implements AutoCloseable {
 
   /** Prepares for the log's present width: it has as many key columns as the widest key. */
   public static ChangeLog open(Connection connection, DatabaseSchema schema) throws SQLException {
-    int width;
-    try (Query query =
-        new Query(
-            connection, "SELECT count(*)-3 FROM pragma_table_info('__marmot_change_log','main')")) {
-      width = (int) query.number(0);
-    }
+    int width = (int) Statements.number(connection, "SELECT count(*)" + KEY_COLUMNS);
     String keys =
         IntStream.range(0, width)
             .mapToObj(
@@ -73,7 +77,8 @@ public final class ChangeLog implements AutoCloseable {
             .mapToObj(i -> "octet_length(k%d)>%d".formatted(i, RowReader.MOST_KEY_BYTES))
             .collect(Collectors.joining(" OR "));
     String select =
-        "SELECT seq,tbl" + keys + ",(" + large + "),mark FROM main.__marmot_change_log WHERE seq";
+        "SELECT seq,tbl%s,(%s),mark,%s FROM main.__marmot_change_log WHERE seq"
+            .formatted(keys, large, HookTables.hasTimes(connection) ? "time" : "NULL");
     return new ChangeLog(connection, select, width, schema);
   }
 
@@ -101,11 +106,7 @@ public final class ChangeLog implements AutoCloseable {
 
   /** Names of the columns that hold the keys, separated by commas. */
   public static String keyColumns(Connection connection) throws SQLException {
-    return Statements.text(
-            connection,
-            "SELECT group_concat(name,',') FROM"
-                + " pragma_table_info('__marmot_change_log','main') WHERE cid>2")
-        .orElseThrow();
+    return Statements.text(connection, "SELECT group_concat(name,',')" + KEY_COLUMNS).orElseThrow();
   }
 
   /** Adds a row that names no table, so that capture has something to send. */
@@ -234,7 +235,7 @@ public final class ChangeLog implements AutoCloseable {
   /** The statement that logs keys of the log again, under what becomes of their table's number. */
   private static String copying(Connection connection, String table, String rows)
       throws SQLException {
-    return "INSERT INTO main.__marmot_change_log(mark,tbl,%1$s) SELECT %4$s,%2$s,%1$s FROM main.__marmot_change_log WHERE seq %3$s"
+    return "INSERT INTO main.__marmot_change_log(mark,time,tbl,%1$s) SELECT %4$s,time,%2$s,%1$s FROM main.__marmot_change_log WHERE seq %3$s"
         .formatted(keyColumns(connection), table, rows, HookSql.MARK);
   }
 
@@ -308,6 +309,13 @@ public final class ChangeLog implements AutoCloseable {
       return Effect.DELETED;
     }
     return mark > Integer.MAX_VALUE ? Effect.UNKNOWN : Effect.WRITTEN;
+  }
+
+  /** When the application's statement ran, in milliseconds since 1970; 0 if that is not known. */
+  public long writtenMillis(Query.Row row) throws SQLException {
+    return row.values(4 + width, 1).getFirst() instanceof SqliteValue.Real day
+        ? Math.max(0, Math.round((day.value() - EPOCH_DAY) * DAY_MILLIS))
+        : 0;
   }
 
   /** Of a row that names no table, its {@link IncrementSql#signature} if it has increments. */

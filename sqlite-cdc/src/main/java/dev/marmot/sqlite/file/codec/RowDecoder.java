@@ -112,6 +112,7 @@ final class RowDecoder {
     boolean foreign = false;
     int kind = 0;
     long rowid = RowImage.ANY_ROWID;
+    long millis = 0;
     changed.clear();
     former.clear();
     newKey.clear();
@@ -135,6 +136,7 @@ final class RowDecoder {
         case (Row.FORMER_FIELD_NUMBER << 3) | BYTES -> former.add(value());
         case (Row.NEW_KEY_FIELD_NUMBER << 3) | BYTES -> newKey.add(value());
         case (Row.ROWID_FIELD_NUMBER << 3) | VARINT -> rowid = in.readSInt64();
+        case (Row.WRITTEN_MILLIS_FIELD_NUMBER << 3) | VARINT -> millis = in.readUInt64();
         default -> skip(in, tag);
       }
     }
@@ -153,7 +155,8 @@ final class RowDecoder {
         movable,
         RowImage.KeyOwnership.of(own, foreign),
         edit(shape, kind),
-        rowid);
+        rowid,
+        millis);
   }
 
   private Edit edit(TableShape shape, int kind) {

@@ -16,7 +16,7 @@ import java.util.List;
  * functions.
  */
 final class RowEncoder {
-  /** No field has a number above 15. */
+  /** Of a field whose number is at most 15. */
   private static final long TAG_BYTES = 1;
 
   /** Smaller numbers take one byte. */
@@ -48,6 +48,10 @@ final class RowEncoder {
         + size(row.movable())
         + size(row.ownership() != RowImage.KeyOwnership.NONE)
         + size(row.edit())
+        + (row.writtenMillis() == 0
+            ? 0
+            : CodedOutputStream.computeUInt64Size(
+                Row.WRITTEN_MILLIS_FIELD_NUMBER, row.writtenMillis()))
         + (row.originRowid() == RowImage.ANY_ROWID
             ? 0
             : TAG_BYTES + CodedOutputStream.computeSInt64SizeNoTag(row.originRowid()));
@@ -120,6 +124,9 @@ final class RowEncoder {
     write(out, Row.NEW_KEY_FIELD_NUMBER, row.edit().newKey());
     if (row.originRowid() != RowImage.ANY_ROWID) {
       out.writeSInt64(Row.ROWID_FIELD_NUMBER, row.originRowid());
+    }
+    if (row.writtenMillis() != 0) {
+      out.writeUInt64(Row.WRITTEN_MILLIS_FIELD_NUMBER, row.writtenMillis());
     }
   }
 

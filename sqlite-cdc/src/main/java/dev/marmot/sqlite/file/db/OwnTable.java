@@ -82,9 +82,10 @@ public enum OwnTable {
   /**
    * The keys that the application changed; more columns as keys need them. No constraints: OR
    * IGNORE in the application's statement would skip a row silently. {@code mark} is drawn for each
-   * row: it tells a copy of the file that was filled up again from what the file was.
+   * row: it tells a copy of the file that was filled up again from what the file was. {@code time}
+   * is the Julian day of the application's statement; a key that Marmot logs itself has none.
    */
-  CHANGE_LOG("seq INTEGER PRIMARY KEY, tbl INTEGER, mark INTEGER, k0 BLOB, k1 BLOB"),
+  CHANGE_LOG("seq INTEGER PRIMARY KEY, tbl INTEGER, mark INTEGER, time BLOB, k0 BLOB, k1 BLOB"),
 
   /** Holds a row while Marmot itself writes, so that the triggers note no key. */
   GUARD("x BLOB"),

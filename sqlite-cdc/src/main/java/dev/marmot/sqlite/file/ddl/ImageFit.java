@@ -197,7 +197,8 @@ public final class ImageFit {
         image.movable(),
         image.ownership(),
         edit(image),
-        image.originRowid());
+        image.originRowid(),
+        image.writtenMillis());
   }
 
   /** A column that the writer of a patch did not know counts as unchanged. */

@@ -24,9 +24,9 @@ public final class BlockSql {
 
   /** AUTOINCREMENT chooses no negative key. */
   private static final String LOG =
-      ("INSERT INTO %s(mark,tbl,k0) SELECT %s,-NEW.tbl-%d*ifnull((SELECT CASE WHEN NEW.k=given OR NEW.k<0"
+      ("INSERT INTO %s(mark,time,tbl,k0) SELECT %s,%s,-NEW.tbl-%d*ifnull((SELECT CASE WHEN NEW.k=given OR NEW.k<0"
               + " THEN 2*(NEW.k>used) ELSE 1 END FROM %s WHERE tbl=NEW.tbl),0),NEW.k WHERE NEW.done")
-          .formatted(HookSql.LOG, HookSql.MARK, HookSql.NUMBERED, BlockTable.NAME);
+          .formatted(HookSql.LOG, HookSql.MARK, HookSql.TIME, HookSql.NUMBERED, BlockTable.NAME);
 
   /**
    * The counter for the next statement, or NULL if it can go on with the present one. A key that

@@ -79,6 +79,9 @@ public final class HookSql {
     return mark >> 29 == -8;
   }
 
+  /** The expression for the {@code time} of a row that a trigger logs. */
+  public static final String TIME = "julianday()";
+
   static final String GUARD = "__marmot_guard";
   static final String NOTE = "__marmot_note";
 
@@ -165,8 +168,9 @@ public final class HookSql {
       trigger("i", "AFTER INSERT", ALWAYS, List.of(logKey(inserted, "NEW.")));
     }
     String moved =
-        "INSERT INTO %s(mark,tbl%s) SELECT %s,%d%s WHERE %s"
-            .formatted(LOG, columns, MOVED_MARK, table.id(), key("OLD."), differs("OLD.", "NEW."));
+        "INSERT INTO %s(mark,time,tbl%s) SELECT %s,%s,%d%s WHERE %s"
+            .formatted(
+                LOG, columns, MOVED_MARK, TIME, table.id(), key("OLD."), differs("OLD.", "NEW."));
     String number = String.valueOf(table.id());
     trigger("u", "AFTER UPDATE", ALWAYS, List.of(logKey(number, "NEW."), moved));
     trigger("d", "AFTER DELETE", ALWAYS, List.of(logKey(DELETE_MARK, number, "OLD.")));
@@ -234,8 +238,8 @@ public final class HookSql {
   }
 
   private String logKey(String mark, String number, String row) {
-    return "INSERT INTO %s(mark,tbl%s) VALUES(%s,%s%s)"
-        .formatted(LOG, columns, mark, number, key(row));
+    return "INSERT INTO %s(mark,time,tbl%s) VALUES(%s,%s,%s%s)"
+        .formatted(LOG, columns, mark, TIME, number, key(row));
   }
 
   private String key(String row) {

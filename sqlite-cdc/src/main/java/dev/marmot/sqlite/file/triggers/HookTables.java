@@ -34,6 +34,14 @@ public final class HookTables {
             """);
   }
 
+  /** False for a change log that an earlier format has left, which commands may still read. */
+  public static boolean hasTimes(Connection connection) throws SQLException {
+    return Statements.number(
+            connection,
+            "SELECT 1 FROM pragma_table_info('__marmot_change_log','main') WHERE name='time'")
+        != 0;
+  }
+
   /**
    * Creates what is missing.
    *
@@ -43,6 +51,9 @@ public final class HookTables {
     boolean logMissing = !OwnTable.CHANGE_LOG.exists(connection);
     for (OwnTable table : OwnTable.ofHooks()) {
       table.create(connection);
+    }
+    if (!hasTimes(connection)) {
+      Statements.execute(connection, "ALTER TABLE " + HookSql.LOG + " ADD COLUMN time BLOB");
     }
     widen(HookSql.LOG, keyColumns);
     widen(HookSql.NOTE, keyColumns);

@@ -152,9 +152,13 @@ final class ProbeSql {
 
   /** The start of a statement that logs a possible delete; the key follows. */
   private String insertion() {
-    return "INSERT INTO %s(mark,tbl%s) SELECT %s,%d"
+    return "INSERT INTO %s(mark,time,tbl%s) SELECT %s,%s,%d"
         .formatted(
-            HookSql.LOG, KeyPart.logColumns(key), HookSql.MARK, HookSql.POSSIBLE + table.id());
+            HookSql.LOG,
+            KeyPart.logColumns(key),
+            HookSql.MARK,
+            HookSql.TIME,
+            HookSql.POSSIBLE + table.id());
   }
 
   private List<String> keyLookups(String condition, List<String> given, List<String> old) {
