@@ -6,6 +6,7 @@ import dev.marmot.proto.v1.SchemaPart;
 import dev.marmot.proto.v1.TableChecksum;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
 import java.util.List;
+import java.util.OptionalLong;
 
 /**
  * An accepted change set with its rows. Immutable.
@@ -20,6 +21,7 @@ import java.util.List;
  * @param checksums of the tables that schema changes rewrote, with these rows applied
  * @param keys what a single writer's file has besides its rows
  * @param deferred the ordered writes that its origin had not taken
+ * @param watermark all writes that its origin sends after it have seen this position
  */
 public record ChangeSet(
     ChangeSetId id,
@@ -33,7 +35,8 @@ public record ChangeSet(
     boolean unfinished,
     List<TableChecksum> checksums,
     KeyState keys,
-    DeferredKeys deferred) {
+    DeferredKeys deferred,
+    OptionalLong watermark) {
   public ChangeSet {
     rows = List.copyOf(rows);
     schema = List.copyOf(schema);
@@ -55,7 +58,8 @@ public record ChangeSet(
         false,
         List.of(),
         KeyState.getDefaultInstance(),
-        DeferredKeys.getDefaultInstance());
+        DeferredKeys.getDefaultInstance(),
+        OptionalLong.empty());
   }
 
   /** What is the newest of its origin once it is applied. */
@@ -90,7 +94,8 @@ public record ChangeSet(
         unfinished,
         checksums,
         keys,
-        deferred);
+        deferred,
+        watermark);
   }
 
   /** Whether any row says what was done to it. */

@@ -17,6 +17,13 @@ public interface ChangeSource {
   long newestSeq();
 
   /**
+   * The writes that are committed after this call have seen all ordered rows up to this position.
+   */
+  default long watermark() {
+    return state().position();
+  }
+
+  /**
    * If the application has changed the schema, waits until it is done and logs the change with the
    * rows that it affected. Nothing is captured until then. Cheap when there is no change.
    */

@@ -9,11 +9,18 @@ import java.util.Set;
  * simulation makes the numbers small, and leaves a rule out to show that it then finds a violation.
  * Immutable.
  *
- * @param windowKeys keys that the writer window remembers; the same on all nodes
+ * @param windowKeys keys that the writer window always remembers; the same on all nodes
+ * @param maxWindowKeys keys up to which it grows for a lagging origin; the same on all nodes
  * @param pieceBytes uncompressed bytes up to which a chunk gathers rows
  * @param chunkBytes most bytes of one chunk, so that it fits a raft log entry
  */
-public record ProtocolRules(int windowKeys, int pieceBytes, int chunkBytes, Set<Rule> leftOut) {
+public record ProtocolRules(
+    int windowKeys, long maxWindowKeys, int pieceBytes, int chunkBytes, Set<Rule> leftOut) {
+  /**
+   * A lookup among that many needs 13 bytes of heap for each key, in the file and in the mirror.
+   */
+  private static final int MAX_WINDOWS = 40;
+
   /** Uncompressed bytes up to which a piece gathers rows; a bigger row is alone in its piece. */
   public static final int PIECE_BYTES = 256 << 10;
 
@@ -38,6 +45,10 @@ public record ProtocolRules(int windowKeys, int pieceBytes, int chunkBytes, Set<
 
   public ProtocolRules {
     leftOut = Set.copyOf(leftOut);
+  }
+
+  public ProtocolRules(int windowKeys, int pieceBytes, int chunkBytes, Set<Rule> leftOut) {
+    this(windowKeys, (long) MAX_WINDOWS * windowKeys, pieceBytes, chunkBytes, leftOut);
   }
 
   public boolean keep(Rule rule) {
@@ -130,6 +141,8 @@ public record ProtocolRules(int windowKeys, int pieceBytes, int chunkBytes, Set<
     LEARN_CONFLICTS,
     /** An own change set waits in memory only if it changes no row when it is applied. */
     ECHOES_CHANGE_NOTHING,
+    /** The writer window and the history reach back to the watermark of each origin. */
+    WATERMARKS_HOLD_THE_WINDOW,
     /** An install marks pending keys whose newest foreign image was not seen. */
     INSTALL_SKIPS,
     /** A term has an effect only if it follows the present one. */

@@ -9,7 +9,11 @@ import java.util.List;
  * @param keyHashes {@link RowImage#keyHash} of each row; handed over, not copied, never changed
  */
 public record WriterEntry(long position, int slot, int origin, long file, long[] keyHashes) {
+  /** The {@link #watermark} of an origin that needs no writers. */
+  public static final long NO_WATERMARK = Long.MAX_VALUE;
+
   private static final int SORT_SHIFT = 28;
+  private static final long[] NO_KEYS = {};
 
   /** What a record did to keys. It has one entry for each sort. */
   public enum Sort {
@@ -22,7 +26,9 @@ public record WriterEntry(long position, int slot, int origin, long file, long[]
     /** Patches that set every column, and so leave no earlier write in the row. */
     PATCHED_ALL,
     /** Patches that change nothing. */
-    UNCHANGED;
+    UNCHANGED,
+    /** No write, but the watermark of an origin, which stands in place of the file. */
+    WATERMARK;
 
     private static final List<Sort> ALL = List.of(values());
 
@@ -52,6 +58,11 @@ public record WriterEntry(long position, int slot, int origin, long file, long[]
       return this == PATCHED || this == PATCHED_ALL;
     }
 
+    /** Whether such a write is not known to be an update. */
+    public boolean mayReplace() {
+      return this == OTHER || this == INSERTED || this == DELETED;
+    }
+
     /** Whether such a write shows that its key has a row. */
     public boolean leavesRow() {
       return isPatch() || this == INSERTED || this == UPDATED_WHOLE;
@@ -65,5 +76,26 @@ public record WriterEntry(long position, int slot, int origin, long file, long[]
 
   public Sort sort() {
     return Sort.ALL.get(slot >>> SORT_SHIFT);
+  }
+
+  public static WriterEntry withoutKeys(long position, Sort sort, int origin, long file) {
+    return new WriterEntry(position, sort.in(0), origin, file, NO_KEYS);
+  }
+
+  public static WriterEntry watermark(long position, int origin, long watermark) {
+    return withoutKeys(position, Sort.WATERMARK, origin, watermark);
+  }
+
+  /** Only if it {@link #isWatermark}. */
+  public long watermark() {
+    return file;
+  }
+
+  public boolean isWatermark() {
+    return sort() == Sort.WATERMARK;
+  }
+
+  public boolean isOf(int node, long identity) {
+    return origin == node && file == identity;
   }
 }

@@ -196,7 +196,6 @@ final class Assembly {
     ConflictRetention retention =
         store.kept().archiveConflicts(directory.conflicts(), config.retained()::conflictBytes);
     parts.add(new ConflictArchiver(self, retention, sharing)).start();
-    store.kept().keepWritersAfter(-1); // until the members have reported what they need
   }
 
   /** What had to be there before the node listens. Immutable. */

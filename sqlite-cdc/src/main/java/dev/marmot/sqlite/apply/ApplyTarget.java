@@ -2,8 +2,7 @@ package dev.marmot.sqlite.apply;
 
 import dev.marmot.sqlite.Migration;
 import dev.marmot.sqlite.ReplicaState;
-import dev.marmot.sqlite.WriterEntry;
-import java.util.List;
+import dev.marmot.sqlite.StoredWriters;
 import java.util.OptionalLong;
 
 /**
@@ -14,8 +13,8 @@ public interface ApplyTarget {
   /** The committed bookkeeping, as of the last commit of this process. */
   ReplicaState state();
 
-  /** The writer window's entries in (windowStart, position], oldest first. Read at start. */
-  List<WriterEntry> writers();
+  /** Read at a start, and for the change sets of a lagging origin, also within a transaction. */
+  StoredWriters writers();
 
   /**
    * Begins the apply transaction: takes the write lock, raises the guard, empties the notes, reads

@@ -378,10 +378,9 @@ public final class ApplyTransaction implements AutoCloseable {
     open.run("forget old writers", () -> side.books().forgetWritersBelow(start));
   }
 
-  /** Forgets all writer entries, also those that are kept beyond the window for lagging nodes. */
+  /** Forgets the writer entries of this transaction. */
   public void forgetWriters() {
     writers.clear();
-    open.run("forget all writers", side.books()::forgetAllWriters);
   }
 
   public void position(long newTerm, long index) {

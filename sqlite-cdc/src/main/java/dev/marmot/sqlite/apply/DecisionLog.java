@@ -6,6 +6,7 @@ import dev.marmot.sqlite.RowImage;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.ObjLongConsumer;
+import java.util.function.Predicate;
 
 /**
  * What a mirror keeps in order to decide, and of its decisions
@@ -67,8 +68,14 @@ public record DecisionLog(OpenTransaction open, MergeState state, boolean isCopy
     return open.get("read the history of a row", () -> state.history().ofKey(keyHash, after));
   }
 
-  /** The events of a table after a position, oldest first. */
-  public List<RowEvent> ofTable(String table, long after) {
-    return open.get("read the history of a table", () -> state.history().ofTable(table, after));
+  /** Tests the events of a table after a position, oldest first, until one passes. */
+  public boolean anyOfTable(String table, long after, Predicate<RowEvent> test) {
+    return open.get(
+        "read the history of a table", () -> state.history().anyOfTable(table, after, test));
+  }
+
+  /** One that exists. */
+  public RowEvent event(long id) {
+    return open.get("read the history of a row", () -> state.history().event(id));
   }
 }

@@ -143,6 +143,18 @@ public final class CaptureSide implements AutoCloseable {
     return Map.copyOf(largeKeys);
   }
 
+  /** For reading outside a capture. */
+  public Connection connection() {
+    return connection;
+  }
+
+  /** Up to where the file has taken all ordered rows, if it has applied this position. */
+  public long takenUpTo(long position) throws SQLException {
+    return keptAway.deferred().getSinceMap().values().stream()
+        .mapToLong(since -> since - 1)
+        .reduce(position, Math::min);
+  }
+
   /** Thread-safe. */
   public void sendDocuments(boolean wanted) {
     sendsDocuments = wanted;

@@ -32,6 +32,7 @@ final class Batch {
   private final WriterWindow writers;
   private final LargeApply large;
   private final Phases phases;
+  private final Watermarks watermarks;
   private final long windowStart;
   private final List<Consumer<Observer>> news = new ArrayList<>();
   private final Map<Integer, LastApplied> last = new HashMap<>();
@@ -43,10 +44,11 @@ final class Batch {
   Batch(ApplyTransaction tx, RowRules rowRules, WriterWindow writers, LargeApply large) {
     this.large = large;
     this.phases = new Phases(tx, writers);
+    this.watermarks = new Watermarks(tx, writers.log());
     this.tx = tx;
     this.rowRules = rowRules;
     this.writers = writers;
-    this.windowStart = writers.start();
+    this.windowStart = writers.log().start();
   }
 
   /**
@@ -78,11 +80,13 @@ final class Batch {
     for (Action action : entry.actions()) {
       if (action instanceof Action.OpenEpoch open) {
         tx.minEpoch(open.origin(), open.epoch());
+        watermarks.review(open.origin());
         if (open.epoch() == ReplicaState.REMOVED) {
           tx.forgetMoves(open.origin(), Long.MAX_VALUE);
         }
       } else if (action instanceof Action.BeginTerm begin) {
         phases.beginTerm(begin.term(), entry.index());
+        watermarks.reviewAll();
       } else if (action instanceof Action.Fire fire) {
         fire(fire, entry.index(), slot++);
         news.add(observer -> observer.fired(fire.fence(), entry.index()));
@@ -125,6 +129,7 @@ final class Batch {
 
   private void note(ChangeSet changes) {
     last.put(changes.origin(), changes.applied());
+    watermarks.note(changes);
     tx.keyState(changes.keys(), rowRules.isOwn(changes));
     if (rowRules.isOwn(changes)) {
       ownSeq = Math.max(ownSeq, changes.maxSeq());
@@ -134,7 +139,8 @@ final class Batch {
   }
 
   private void end(Plan.Entry entry) {
-    writers.trim(entry.index());
+    watermarks.endEntry(entry.index());
+    writers.log().trim(entry.index());
     tx.position(entry.term(), entry.index());
   }
 
@@ -144,8 +150,8 @@ final class Batch {
     if (ownSeq > 0) {
       tx.trimChangeLog(ownSeq);
     }
-    if (writers.start() != windowStart) {
-      tx.windowStart(writers.start());
+    if (writers.log().start() != windowStart) {
+      tx.windowStart(writers.log().start());
     }
     rowRules.finish();
   }

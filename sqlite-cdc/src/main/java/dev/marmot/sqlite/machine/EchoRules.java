@@ -102,11 +102,12 @@ final class EchoRules {
         || (store.outlook().mirrorPhase().isPresent() && window.isContended(changes))) {
       return true; // the ordered row under one of its keys may not be the one that it sent
     }
+    WriterWindow seen = window.seenBy(changes);
     return changes.rows().stream()
         .anyMatch(
             row ->
                 row.over()
-                    || (window.isUnseen(changes, row, rules) && !waits.test(row.keyHash()))
+                    || (seen.isUnseen(changes, row, rules) && !waits.test(row.keyHash()))
                     || (others && store.outlook().hasUniqueIndexes(row.table())));
   }
 

@@ -1,6 +1,5 @@
 package dev.marmot.sqlite.machine;
 
-import com.google.common.base.Suppliers;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.ReplicaState;
@@ -16,7 +15,6 @@ import dev.marmot.sqlite.apply.Reference;
 import dev.marmot.sqlite.apply.ReplicaRow;
 import dev.marmot.sqlite.apply.install.InstallTransaction;
 import dev.marmot.sqlite.apply.install.InstallTransaction.PendingKey;
-import dev.marmot.sqlite.apply.install.InstallTransaction.Since;
 import dev.marmot.sqlite.mirror.Change;
 import dev.marmot.sqlite.mirror.RowHistory;
 import dev.marmot.sqlite.mirror.WriterWindow;
@@ -32,7 +30,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -93,10 +90,8 @@ final class InstallMerging {
   /** Call first, unless the rows of this file are in doubt. */
   void keepUnseenWrites() {
     if (writers.start() <= mine.position() + 1) {
-      Supplier<Map<Long, Since>> writes =
-          Suppliers.memoize(() -> writers.writesAfter(mine.position()));
       install.keepUnseenWrites(
-          mine.position(), hash -> writes.get().getOrDefault(hash, Since.UNWRITTEN));
+          mine.position(), hash -> writers.writtenAfter(hash, mine.position()));
     }
   }
 

@@ -1,6 +1,5 @@
 package dev.marmot.sqlite.machine;
 
-import dev.marmot.sqlite.ForgottenRange;
 import dev.marmot.sqlite.KeyReference.NewKeys;
 import dev.marmot.sqlite.ProtocolRules;
 import dev.marmot.sqlite.ProtocolRules.Rule;
@@ -134,9 +133,7 @@ final class InstallRules {
   private boolean isUnseen(PendingKey key, ReplicaState mine, ReplicaState theirs) {
     WriterEntry writer = writers.lastWriter(key.keyHash(), self, mine.file());
     if (writer == null) {
-      return mine.position() + 1 < theirs.windowStart()
-          && tx.mayBeUnseen(
-              key, new ForgottenRange(mine.position(), theirs.windowStart(), self, mine.file()));
+      return mine.position() + 1 < theirs.windowStart() && !tx.isUncontested(key);
     }
     boolean own = writer.origin() == self && writer.file() == mine.file();
     return writer.position() > mine.position() && !own;

@@ -28,14 +28,12 @@ record LargeApply(
     Predicate<ChangeSet> echo,
     List<OwnPart> read,
     ProtocolRules rules) {
-  /** The keys of an entry are remembered up to so many times the writer window. */
-  private static final int MOST_WINDOWS = 4;
 
   /** Reads the parts of an own transaction before the write lock is taken, as far as it can. */
   static List<OwnPart> readOwn(Plan.Entry entry, ProtocolRules rules) {
     List<OwnPart> read = new ArrayList<>();
     if (entry.actions().get(0) instanceof Action.ApplyParts action) {
-      long room = (long) MOST_WINDOWS * rules.windowKeys();
+      long room = rules.maxWindowKeys();
       for (int slot = 0; slot == read.size() && slot < action.parts().size(); slot++) {
         ChangeSet part = next(action, slot);
         room -= part.rows().size();
@@ -63,7 +61,7 @@ record LargeApply(
       RowRules rowRules,
       WriterWindow writers,
       Consumer<ChangeSet> applied) {
-    long room = (long) MOST_WINDOWS * rules.windowKeys();
+    long room = rules.maxWindowKeys();
     boolean echoes = true;
     for (int slot = 0; slot < action.parts().size(); slot++) {
       OwnPart own = echoes && slot < read.size() ? read.get(slot) : null;
@@ -92,7 +90,7 @@ record LargeApply(
     }
     rowRules.rememberWriters(true);
     if (room < 0 && rules.keep(Rule.OVERFLOW_FORGETS_WRITERS)) {
-      writers.forgetThrough(position);
+      writers.log().forgetThrough(position);
       tx.forgetWriters();
     }
   }

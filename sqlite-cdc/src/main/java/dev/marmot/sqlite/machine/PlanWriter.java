@@ -18,6 +18,7 @@ import dev.marmot.sqlite.apply.ApplyTarget;
 import dev.marmot.sqlite.apply.ApplyTransaction;
 import dev.marmot.sqlite.apply.FeedStore;
 import dev.marmot.sqlite.apply.PreparedMigration;
+import dev.marmot.sqlite.mirror.WriterLog;
 import dev.marmot.sqlite.mirror.WriterWindow;
 import java.util.List;
 import java.util.Optional;
@@ -161,20 +162,19 @@ public final class PlanWriter {
       @Nullable Following following,
       Observer observer) {
     if (store.hasPendingRows()) {
-      writers.mark(); // only the application's file yields
+      writers.log().mark(); // only the application's file yields
     }
     Written written;
     try {
       written = transact(step, writers, migration, following, observer);
     } catch (WriteYieldedException e) {
-      window = writers.rollBack() ? window : null;
+      window = writers.log().rollBack() ? window : null;
       throw e;
     } catch (RuntimeException e) {
       window = null; // the transaction is rolled back: start again from what is stored
       throw e;
-    } finally {
-      writers.unmark();
     }
+    writers.log().committed();
     Batch batch = written.batch();
     if (mirror == null) {
       int entries = step.echoes().size() + step.entries().size();
@@ -293,8 +293,8 @@ public final class PlanWriter {
     WriterWindow current = window;
     ReplicaState state = store.state();
     // The store's window begins later than this one when it has lost its writers.
-    if (current == null || current.start() < state.windowStart()) {
-      current = new WriterWindow(rules.windowKeys(), store.writers(), state.windowStart());
+    if (current == null || current.log().start() < state.windowStart()) {
+      current = new WriterLog(rules, store.writers(), state).window();
       window = current;
     }
     return current;

@@ -3,7 +3,7 @@ package dev.marmot.sqlite.machine;
 import dev.marmot.sqlite.ChangeSource;
 import dev.marmot.sqlite.RolledBack;
 import dev.marmot.sqlite.Snapshot;
-import dev.marmot.sqlite.WriterEntry;
+import dev.marmot.sqlite.StoredWriters;
 import dev.marmot.sqlite.apply.ApplyTarget;
 import dev.marmot.sqlite.apply.install.InstallTransaction;
 import dev.marmot.sqlite.apply.snapshot.StagedReplica;
@@ -76,7 +76,7 @@ public interface ReplicaStore extends ChangeSource, ApplyTarget, AutoCloseable {
   /**
    * The writer window of a snapshot, as {@link ApplyTarget#writers}. Belongs to the applier thread.
    */
-  List<WriterEntry> writers(Snapshot snapshot);
+  StoredWriters writers(Snapshot snapshot);
 
   /**
    * Begins to install a snapshot: finds out which rows differ, then takes the write lock and raises

@@ -26,7 +26,7 @@ import java.util.List;
 public final class RowRules {
 
   private final ApplyTransaction tx;
-  private final WriterWindow window;
+  private final WriterWindow recent;
   private final int self;
   private final long file;
   private final ProtocolRules rules;
@@ -44,7 +44,7 @@ public final class RowRules {
   public RowRules(
       ApplyTransaction tx, WriterWindow window, int self, long file, ProtocolRules rules) {
     this.tx = tx;
-    this.window = window;
+    this.recent = window;
     this.self = self;
     this.file = file;
     this.rules = rules;
@@ -111,28 +111,29 @@ public final class RowRules {
     if (!remembersWriters) {
       return;
     }
-    WriterWindow.entries(changes, withoutRepeatedDeletes(rows), position, slot)
+    WriterWindow.entries(changes, withoutRepeatedDeletes(changes, rows), position, slot)
         .forEach(this::addWriter);
   }
 
   private void addWriter(WriterEntry writer) {
-    window.add(writer);
+    recent.log().add(writer);
     tx.addWriters(writer);
   }
 
   /** A resent tombstone says nothing of its row, so in the window it would hide the delete. */
-  private List<RowImage> withoutRepeatedDeletes(List<RowImage> rows) {
+  private List<RowImage> withoutRepeatedDeletes(ChangeSet changes, List<RowImage> rows) {
     if (tx.hasOneWriter() || rows.stream().noneMatch(RowRules::isBareTombstone)) {
       return rows;
     }
-    return rows.stream().filter(row -> !isBareTombstone(row) || !isDeleted(row)).toList();
+    WriterWindow window = recent.seenBy(changes);
+    return rows.stream().filter(row -> !isBareTombstone(row) || !isDeleted(window, row)).toList();
   }
 
   static boolean isBareTombstone(RowImage row) {
     return row.tombstone() && row.edit().kind() == Edit.Kind.NONE;
   }
 
-  private boolean isDeleted(RowImage row) {
+  private static boolean isDeleted(WriterWindow window, RowImage row) {
     WriterEntry last = window.lastWriter(row.keyHash());
     return last != null && last.sort() == WriterEntry.Sort.DELETED;
   }
@@ -144,6 +145,7 @@ public final class RowRules {
    */
   @CanIgnoreReturnValue
   public Placed apply(ChangeSet captured, long position, int slot) {
+    WriterWindow window = recent.seenBy(captured);
     boolean own = isOwn(captured);
     covered = own ? captured.maxSeq() : covered;
     tx.merging().capturedAt(captured.capturedMillis());
@@ -205,7 +207,7 @@ public final class RowRules {
   /** Call after the rows of a schema change: ordered rows may violate its constraints. */
   void enforceSchema(ChangeSet changes, long position, int slot) {
     Applying applying = new Applying(changes, false, position);
-    DecidedRows decided = new DecidedRows(tx, window, applying);
+    DecidedRows decided = new DecidedRows(tx, recent.seenBy(changes), applying);
     decided.correct();
     decided.writers(slot).forEach(this::addWriter);
     decided.follow(self);
@@ -216,7 +218,7 @@ public final class RowRules {
     inserted.write();
 
     if (tx.merging().deferrals().mayExist()) {
-      new Follower(tx, window, self).retryIfDue(applied);
+      new Follower(tx, recent, self).retryIfDue(applied);
     }
     applied = 0;
   }

@@ -188,7 +188,7 @@ public final class RowidRules {
     private boolean staysBeyondWindow(RowImage image) {
       return image.ownership() != RowImage.KeyOwnership.NONE
           && rules.keep(Rule.FORGOTTEN_ROWS_STAY)
-          && window.forgotten(changes, image).isPresent()
+          && window.isForgotten(changes, image)
           && !(rules.keep(Rule.INSERTS_ARE_REMEMBERED)
               && (inserted.mayCollide(changes.origin(), image)
                   || inserted.mayEvict(changes.origin(), image)));

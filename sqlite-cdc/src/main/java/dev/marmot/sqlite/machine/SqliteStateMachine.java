@@ -11,6 +11,7 @@ import dev.marmot.sqlite.Snapshot;
 import dev.marmot.sqlite.StateMachine;
 import dev.marmot.sqlite.apply.ApplyTransaction;
 import dev.marmot.sqlite.apply.install.InstallTransaction;
+import dev.marmot.sqlite.mirror.WriterLog;
 import dev.marmot.sqlite.mirror.WriterWindow;
 import java.util.List;
 import java.util.Optional;
@@ -118,7 +119,9 @@ public final class SqliteStateMachine implements StateMachine {
   private void install(Snapshot snapshot, ReplicaState mine, boolean inDoubt) {
     ReplicaState theirs = snapshot.state();
     WriterWindow writers =
-        new WriterWindow(rules.windowKeys(), store.writers(snapshot), theirs.windowStart());
+        new WriterLog(rules, store.writers(snapshot), theirs)
+            .window()
+            .seenBy(self, mine.position());
     writer.skipTo(theirs.position());
     try (InstallTransaction tx = store.install(snapshot)) {
       new InstallRules(tx, writers, self, rules).install(mine, theirs, inDoubt);

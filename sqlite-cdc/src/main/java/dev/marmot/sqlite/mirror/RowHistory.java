@@ -42,7 +42,14 @@ public final class RowHistory {
   /** The origin had seen all events up to this position. */
   private final long seen;
 
-  private final Map<String, List<RowEvent>> byTable = new HashMap<>();
+  /** By table, whether the origin had not seen an event. */
+  private final Map<String, Boolean> changedTables = new HashMap<>();
+
+  /** The unseen events of the parents, by the referenced values that they have given up. */
+  private final Map<Reference, EventIndex> departures = new HashMap<>();
+
+  /** The deletes of the children, by their position, file and parent. */
+  private final Map<Reference, EventIndex> deletes = new HashMap<>();
 
   /** By table and columns, the values of {@link #isVacated}. */
   private final Map<List<Object>, Set<List<SqliteValue>>> vacated = new HashMap<>();
@@ -72,13 +79,8 @@ public final class RowHistory {
     return log.ofKey(key.keyHash(), seen).stream().filter(this::isUnseen).map(this::fitted);
   }
 
-  private Stream<RowEvent> unseen(String table) {
-    return byTable
-        .computeIfAbsent(
-            table,
-            it ->
-                log.ofTable(table, seen).stream().filter(this::isUnseen).map(this::fitted).toList())
-        .stream();
+  private boolean hasUnseen(String table) {
+    return changedTables.computeIfAbsent(table, _ -> log.anyOfTable(table, seen, this::isUnseen));
   }
 
   private RowEvent fitted(RowEvent event) {
@@ -129,11 +131,28 @@ public final class RowHistory {
     Optional<RowImage> key = reference.parentKey(values);
     return key.isPresent()
         ? departure(key.get())
-        : unseen(reference.parentTable())
-            .filter(
-                it -> reference.names(values, it.before()) && !reference.names(values, it.after()))
+        : departures
+            .computeIfAbsent(reference, this::indexDepartures)
+            .of(values)
+            .map(this::fitted)
             .filter(it -> reference.parent(values).filter(row -> isGivenSince(row, it)).isEmpty())
             .findFirst();
+  }
+
+  private EventIndex indexDepartures(Reference reference) {
+    return new EventIndex(
+        log,
+        reference.parentTable(),
+        seen,
+        event ->
+            Optional.of(event)
+                .filter(this::isUnseen)
+                .map(this::fitted)
+                .flatMap(
+                    it ->
+                        reference
+                            .to(it.before())
+                            .filter(values -> !reference.names(values, it.after()))));
   }
 
   private boolean isGivenSince(RowImage parent, RowEvent event) {
@@ -148,7 +167,7 @@ public final class RowHistory {
     return reference
         .parentKey(values)
         .map(this::isIncomplete)
-        .orElseGet(() -> seen + 1 < start || unseen(reference.parentTable()).findAny().isPresent());
+        .orElseGet(() -> seen + 1 < start || hasUnseen(reference.parentTable()));
   }
 
   /** The key that the row of an event has now; empty if it is gone. */
@@ -197,12 +216,30 @@ public final class RowHistory {
   }
 
   /**
-   * The deletes that the origin had not seen, and those in the earlier parts of its transaction.
+   * The key hashes of a parent's children that a file has deleted at a position. The origin had not
+   * seen that, or has done it in an earlier part of its transaction.
    */
-  Stream<RowEvent> deletes(String table) {
-    return log.ofTable(table, seen).stream()
-        .filter(it -> it.kind() == RowEvent.Kind.CHANGED && leaves(it) && it.after().tombstone())
-        .map(this::fitted);
+  Stream<Long> deletedChildren(Reference reference, List<SqliteValue> values, long at, long file) {
+    return deletes
+        .computeIfAbsent(reference, this::indexDeletes)
+        .of(List.of(at, file, Vacancies.key(reference, values)))
+        .map(it -> fitted(it).before().keyHash());
+  }
+
+  private EventIndex indexDeletes(Reference reference) {
+    return new EventIndex(
+        log,
+        reference.childTable(),
+        seen,
+        event ->
+            Optional.of(event)
+                .filter(
+                    it ->
+                        it.kind() == RowEvent.Kind.CHANGED && leaves(it) && it.after().tombstone())
+                .flatMap(it -> reference.of(fitted(it).before()))
+                .map(
+                    values ->
+                        List.of(event.position(), event.file(), Vacancies.key(reference, values))));
   }
 
   RowEvent last(RowEvent event) {

@@ -176,15 +176,21 @@ final class UsedParents {
   private Stream<Long> deletedWith(Gone gone, Reference reference) {
     Map<Family, List<Long>> families = deleted.computeIfAbsent(reference, this::readDeleted);
     return reference.to(gone.row()).stream()
-        .map(values -> new Family(gone.position(), gone.file(), Vacancies.key(reference, values)))
-        .flatMap(family -> families.getOrDefault(family, List.of()).stream());
+        .flatMap(
+            values ->
+                Stream.concat(
+                    history.deletedChildren(reference, values, gone.position(), gone.file()),
+                    families
+                        .getOrDefault(
+                            new Family(
+                                gone.position(), gone.file(), Vacancies.key(reference, values)),
+                            List.of())
+                        .stream()));
   }
 
   private Map<Family, List<Long>> readDeleted(Reference reference) {
     Map<Family, List<Long>> families = tx.merging().scratch().map();
-    history
-        .deletes(reference.childTable())
-        .forEach(it -> add(families, reference, it.before(), it.position(), it.file()));
+
     for (Change change : draft.fit().changes()) {
       if (isDelete(change) && change.former().table().equals(reference.childTable())) {
         add(families, reference, change.former(), applying.position(), applying.changes().file());

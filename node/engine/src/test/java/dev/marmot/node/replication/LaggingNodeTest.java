@@ -34,8 +34,7 @@ class LaggingNodeTest {
   private Side open(int node, int windowKeys) throws SQLException, IOException {
     Side side = Side.open(Files.createTempDirectory(directory, "n"), node, TABLE);
     sides.add(side);
-    side.limitWindow(windowKeys);
-    side.store.kept().keepWritersAfter(-1);
+    side.limitWindow(windowKeys, Long.MAX_VALUE);
     return side;
   }
 
@@ -72,7 +71,7 @@ class LaggingNodeTest {
     Side two = open(2, WINDOW);
     List<CapturedChanges> missed = lag(one, two, rule);
     CapturedChanges late = two.capture();
-    one.limitWindow(WINDOW);
+    one.limitWindow(WINDOW, Long.MAX_VALUE);
 
     missed.forEach(changes -> two.apply(one, changes));
     sides.forEach(side -> side.apply(two, late));
@@ -99,22 +98,19 @@ class LaggingNodeTest {
     Side one = open(1, WINDOW);
     Side two = open(2, WINDOW);
     assertThat(lag(one, two, rule)).isNotEmpty();
-    one.store.kept().keepWritersAfter(one.store.kept().writersFitAfter(60));
+    one.limitWindow(WINDOW, WINDOW);
     for (int id = 20; id < 24; id++) {
       one.run("INSERT INTO t VALUES(%d,0)".formatted(id));
       one.apply(one, one.capture());
     }
-    assertThat(one.query("SELECT min(position) FROM __marmot_writers")).isEqualTo("3");
+    assertThat(one.query("SELECT min(position) FROM __marmot_writers")).isEqualTo("6");
 
     one.apply(two, two.capture());
 
     assertThat(lost(one)).containsExactly("2 OVERWRITTEN 9");
   }
 
-  /**
-   * The oracle is a node whose window forgets nothing. Where rows merge, they exist beforehand:
-   * only the history tells that an update means an insert which has lost its key.
-   */
+  /** The oracle is a node whose window forgets nothing. */
   @ParameterizedTest
   @ValueSource(strings = {"merge", "overwrite"})
   void randomLags_logWhatAnUnlimitedWindowLogs(String rule) throws Exception {
@@ -125,14 +121,12 @@ class LaggingNodeTest {
     Side.declare(rule + " t", sides);
     List<Ordered> order = new ArrayList<>();
     long[] sent = new long[writers.size()];
-    if (rule.equals("merge")) {
-      Side first = writers.getFirst();
-      first.run(
-          "WITH n(i) AS (SELECT 0 UNION ALL SELECT i+1 FROM n WHERE i<39) INSERT INTO t SELECT i,-1 FROM n");
-      Ordered rows = new Ordered(first, first.capture());
-      sent[0] = rows.changes().maxSeq();
-      order.add(rows);
-      sides.forEach(rows::applyTo);
+    for (Side writer : writers) { // opens its epoch
+      writer.run("INSERT INTO t VALUES(%d,0)".formatted(100 + order.size()));
+      Ordered first = new Ordered(writer, writer.capture());
+      sent[order.size()] = first.changes().maxSeq();
+      order.add(first);
+      sides.forEach(first::applyTo);
     }
     for (int step = 0; step < 300; step++) {
       int node = random.nextInt(writers.size());

@@ -65,7 +65,8 @@ public final class Side implements AutoCloseable {
   private final int node;
   private final Connection application;
   private final MirrorFiles files;
-  private ProtocolRules rules = rules(ProtocolRules.ALL.windowKeys());
+  private ProtocolRules rules =
+      rules(ProtocolRules.ALL.windowKeys(), ProtocolRules.ALL.maxWindowKeys());
   private MirrorKeeper mirror;
   private SqliteStateMachine machine;
   private Applier applier;
@@ -106,8 +107,8 @@ public final class Side implements AutoCloseable {
     return new Side(node, file, application, options, applying);
   }
 
-  private static ProtocolRules rules(int windowKeys) {
-    return new ProtocolRules(windowKeys, MAX_BYTES, MAX_BYTES, Set.of());
+  private static ProtocolRules rules(int windowKeys, long maxKeys) {
+    return new ProtocolRules(windowKeys, maxKeys, MAX_BYTES, MAX_BYTES, Set.of());
   }
 
   private MirrorKeeper openMirror() {
@@ -236,10 +237,10 @@ public final class Side implements AutoCloseable {
   }
 
   /** Reads the writer window from the file, as a start does; it keeps so many keys from now on. */
-  void limitWindow(int keys) {
+  void limitWindow(int keys, long maxKeys) {
     mirror.maintain(store::sync);
     mirror.close();
-    rules = rules(keys);
+    rules = rules(keys, maxKeys);
     mirror = openMirror();
     machine = new SqliteStateMachine(node, store, rules);
     applier = newApplier();

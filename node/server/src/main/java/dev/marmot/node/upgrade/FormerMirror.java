@@ -30,7 +30,9 @@ public final class FormerMirror {
     Path raftLogs = NodeDirectory.raftLogs(config.raft().directory());
     MirrorFiles files = NodeMirror.files(config, cluster, store);
     try (StoredLogs logs = StoredLogs.open(raftLogs, cluster)) {
-      files.makeFormer(store, new LoggedRows(logs, store.state(), store.writers()));
+      files.makeFormer(
+          store,
+          new LoggedRows(logs, store.state(), store.writers().from(store.state().windowStart())));
     } catch (SqliteReplicationException e) {
       log.atWarn()
           .addKeyValue("reason", e.getMessage())

@@ -1,7 +1,6 @@
 package dev.marmot.sqlite.apply.install;
 
 import dev.marmot.proto.v1.IndexState;
-import dev.marmot.sqlite.ForgottenRange;
 import dev.marmot.sqlite.Held;
 import dev.marmot.sqlite.MergePhase;
 import dev.marmot.sqlite.ReplicaState;
@@ -20,7 +19,6 @@ import dev.marmot.sqlite.apply.snapshot.FittingSnapshot;
 import dev.marmot.sqlite.capture.patch.MergePolicy;
 import dev.marmot.sqlite.capture.patch.ScratchRows;
 import dev.marmot.sqlite.file.bookkeeping.StoreOptions;
-import dev.marmot.sqlite.file.bookkeeping.WriterHistory;
 import dev.marmot.sqlite.file.db.SqliteReplicationException;
 import dev.marmot.sqlite.file.db.Statements;
 import dev.marmot.sqlite.file.ddl.FileSchema;
@@ -49,7 +47,7 @@ public final class InstallTransaction implements AutoCloseable {
   private final PendingRows pending;
   private final RefusedRows refused;
   private final FittingSnapshot snapshot;
-  private final WriterHistory history;
+
   private final InstalledDocuments documents;
   private final List<ScratchRows> lists = new ArrayList<>();
   private List<IndexState> indexes = List.of();
@@ -67,7 +65,7 @@ public final class InstallTransaction implements AutoCloseable {
     this.snapshot = snapshot;
     this.transaction = transaction;
     this.differences = differences;
-    this.history = new WriterHistory(differences.reading());
+
     this.pending = new PendingRows(side, transaction, differences);
     this.refused = new RefusedRows(side, transaction, differences, pending);
   }
@@ -258,15 +256,9 @@ public final class InstallTransaction implements AutoCloseable {
     difference.apply((key, reason) -> refused.hold(difference, table, key, reason));
   }
 
-  /** False only if the snapshot's writer history shows no write of another file in the range. */
-  public boolean mayBeUnseen(PendingKey key, ForgottenRange range) {
-    boolean[] unseen = {true};
-    transaction.run(
-        "read the writers",
-        () ->
-            unseen[0] =
-                history.mayBeUnseen(key.keyHash(), range) && !pending.isUncontested(key.key()));
-    return unseen[0];
+  /** Whether a new row of this node has a key that the snapshot has no row for. */
+  public boolean isUncontested(PendingKey key) {
+    return transaction.get("read the snapshot", () -> pending.isUncontested(key.key()));
   }
 
   /** The snapshot's conflict log entries that are not here yet are added. */

@@ -1,7 +1,6 @@
 package dev.marmot.sqlite.apply.snapshot;
 
 import dev.marmot.sqlite.MergePhase;
-import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowEvent;
 import dev.marmot.sqlite.apply.DecisionLog;
 import dev.marmot.sqlite.capture.patch.Decisions;
@@ -75,12 +74,17 @@ public final class CarriedHistory {
       return true;
     }
     long since = Math.max(phase.decidedSince(), position(file) + 1);
-    ReplicaState state = Bookkeeping.load(file);
+    if (Bookkeeping.load(file).windowStart() > since) {
+      return false;
+    }
+    boolean[] written = {false};
     // A change set that was undone has no keys in the window, but an entry of the mirror's own.
-    return state.windowStart() <= since
-        && Bookkeeping.writers(file).stream()
-            .filter(entry -> entry.position() >= since)
-            .noneMatch(entry -> entry.keyHashes().length > 0 || entry.origin() == 0);
+    Bookkeeping.readWriters(
+        file,
+        since,
+        Long.MAX_VALUE,
+        entry -> written[0] |= entry.keyHashes().length > 0 || entry.origin() == 0);
+    return !written[0];
   }
 
   /** Keeps in a copy of such a database only the events that a mirror would have. */

@@ -3,7 +3,7 @@ package dev.marmot.sqlite.apply.snapshot;
 import dev.marmot.sqlite.MergePhase;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.Snapshot;
-import dev.marmot.sqlite.WriterEntry;
+import dev.marmot.sqlite.StoredWriters;
 import dev.marmot.sqlite.capture.patch.StoredPhase;
 import dev.marmot.sqlite.file.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.file.bookkeeping.StoreOptions;
@@ -193,12 +193,14 @@ public final class SqliteSnapshot implements Snapshot {
     }
   }
 
-  public List<WriterEntry> writers() {
-    try (Connection connection = connect()) {
-      return Bookkeeping.writers(connection);
-    } catch (SQLException e) {
-      throw SqliteReplicationException.cannot("read the snapshot " + path, e);
-    }
+  public StoredWriters writers() {
+    return (from, to, visitor) -> {
+      try (Connection connection = connect()) {
+        Bookkeeping.readWriters(connection, from, to, visitor);
+      } catch (SQLException e) {
+        throw SqliteReplicationException.cannot("read the snapshot " + path, e);
+      }
+    };
   }
 
   /** Content hash of each replicated table, as {@link SqliteReplicaStore#digests}. */

@@ -2,7 +2,7 @@ package dev.marmot.sqlite.apply.snapshot;
 
 import dev.marmot.sqlite.Migration;
 import dev.marmot.sqlite.ReplicaState;
-import dev.marmot.sqlite.WriterEntry;
+import dev.marmot.sqlite.StoredWriters;
 import dev.marmot.sqlite.apply.ApplyTarget;
 import dev.marmot.sqlite.apply.ApplyTransaction;
 import dev.marmot.sqlite.apply.Outlook;
@@ -16,7 +16,6 @@ import dev.marmot.sqlite.migration.apply.SchemaApplier;
 import dev.marmot.sqlite.migration.apply.SchemaTarget;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
 
@@ -48,12 +47,8 @@ public final class StagedStore implements ApplyTarget, AutoCloseable {
   }
 
   @Override
-  public List<WriterEntry> writers() {
-    try {
-      return Bookkeeping.writers(connection);
-    } catch (SQLException e) {
-      throw SqliteReplicationException.cannot("read the writers", e);
-    }
+  public StoredWriters writers() {
+    return Bookkeeping.writers(connection);
   }
 
   @Override

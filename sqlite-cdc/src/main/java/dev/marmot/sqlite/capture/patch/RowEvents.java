@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.ObjLongConsumer;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -32,10 +33,14 @@ public final class RowEvents {
   private static final String AFTER =
       "id>ifnull((SELECT id FROM __marmot__event WHERE position<=?1 ORDER BY id DESC LIMIT 1),0)";
 
+  /** Events that one trim deletes at most. After an outage there can be millions. */
+  private static final int MAX_TRIMMED = 200_000;
+
   private final Query add;
   private final Query clear;
   private final Query ofKey;
   private final Query ofTable;
+  private final Query byId;
   private final Query before;
 
   private final Query addInverses;
@@ -46,6 +51,7 @@ public final class RowEvents {
     add = new Query(connection, "INSERT INTO __marmot__event VALUES(NULL,?1,?2,?3,?4,?5,?6,?7,?8)");
     ofKey = new Query(connection, OF_KEY);
     ofTable = new Query(connection, SELECT + "WHERE " + AFTER + " AND tbl=?2 ORDER BY id");
+    byId = new Query(connection, SELECT + "WHERE id=?1");
     before = new Query(connection, "SELECT before FROM __marmot__event WHERE id=?1");
 
     addInverses =
@@ -81,9 +87,11 @@ public final class RowEvents {
   public static void trim(Connection connection, long windowStart) throws SQLException {
     Statements.execute(
         connection,
-        ("DELETE FROM __marmot__event WHERE id<ifnull("
-                + "(SELECT id FROM __marmot__event WHERE position>=%d ORDER BY id LIMIT 1),1<<62)")
-            .formatted(windowStart));
+        ("WITH limited(id) AS (SELECT min(id)+%d FROM __marmot__event)"
+                + " DELETE FROM __marmot__event WHERE id<ifnull((SELECT id FROM __marmot__event"
+                + " WHERE id<(SELECT id FROM limited) AND position>=%d ORDER BY id LIMIT 1),"
+                + "(SELECT id FROM limited))")
+            .formatted(MAX_TRIMMED, windowStart));
   }
 
   /** Replaces the events of a copy with those of a mirror up to a position. */
@@ -148,8 +156,22 @@ public final class RowEvents {
     }
   }
 
-  public List<RowEvent> ofTable(String table, long after) throws SQLException {
-    return read(ofTable.bind(1, after).bind(2, Sql.fold(table)));
+  public boolean anyOfTable(String table, long after, Predicate<RowEvent> test)
+      throws SQLException {
+    boolean[] found = {false};
+    ofTable
+        .bind(1, after)
+        .bind(2, Sql.fold(table))
+        .whileTrue(
+            row -> {
+              found[0] = test.test(read(row));
+              return !found[0];
+            });
+    return found[0];
+  }
+
+  public RowEvent event(long id) throws SQLException {
+    return read(byId.bind(1, id)).getFirst();
   }
 
   public void addInverses(long position, long file, List<RowImage> rows) throws SQLException {

@@ -3,6 +3,7 @@ package dev.marmot.sqlite.file.bookkeeping;
 import dev.marmot.sqlite.LogRow;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
+import dev.marmot.sqlite.StoredWriters;
 import dev.marmot.sqlite.WriterEntry;
 import dev.marmot.sqlite.WriterTerm;
 import dev.marmot.sqlite.file.db.OwnTable;
@@ -16,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
@@ -31,7 +33,6 @@ public final class Bookkeeping implements AutoCloseable {
   private final Query saveEpoch;
   private final Query addWriters;
   private final Query forgetWriters;
-  private final Query forgetAllWriters;
 
   private Bookkeeping(Connection connection) throws SQLException {
     savePosition =
@@ -43,14 +44,7 @@ public final class Bookkeeping implements AutoCloseable {
             connection, "INSERT OR REPLACE INTO main.__marmot_last VALUES(?1,?2,?3,?4,?5,?6,?7)");
     saveEpoch = new Query(connection, "INSERT OR REPLACE INTO main.__marmot_epoch VALUES(?1,?2)");
     addWriters = new Query(connection, "INSERT INTO main.__marmot_writers VALUES(?1,?2)");
-    forgetAllWriters = new Query(connection, "DELETE FROM main.__marmot_writers");
-    forgetWriters =
-        new Query(
-            connection,
-            "DELETE FROM main.__marmot_writers WHERE position<min(?1,ifnull("
-                + "(SELECT value FROM main.__marmot_meta WHERE key='"
-                + WriterRetention.KEPT_FROM
-                + "'),?1))");
+    forgetWriters = new Query(connection, "DELETE FROM main.__marmot_writers WHERE position<?1");
   }
 
   /** Whether the file was replicated before. */
@@ -90,11 +84,7 @@ public final class Bookkeeping implements AutoCloseable {
 
     try (Query query =
         new Query(connection, "INSERT OR IGNORE INTO main.__marmot_state VALUES(0,0,-1,?1,0,-1)")) {
-      if (query.bind(1, random.nextLong()).update() > 0) {
-        // Tells WriterHistory that no writer was deleted yet.
-        Statements.execute(
-            connection, "INSERT OR IGNORE INTO main.__marmot_writers VALUES(-2,x'')");
-      }
+      var unused = query.bind(1, random.nextLong()).update();
     }
   }
 
@@ -149,26 +139,38 @@ public final class Bookkeeping implements AutoCloseable {
     return state.get(0);
   }
 
-  public static List<WriterEntry> writers(Connection connection) throws SQLException {
-    List<WriterEntry> entries = new ArrayList<>();
+  public static StoredWriters writers(Connection connection) {
+    return (from, to, visitor) -> {
+      try {
+        readWriters(connection, from, to, visitor);
+      } catch (SQLException e) {
+        throw SqliteReplicationException.cannot("read the writers", e);
+      }
+    };
+  }
+
+  /** See {@link StoredWriters#forEach}. A row has the writers up to its position. */
+  public static void readWriters(
+      Connection connection, long from, long to, Consumer<WriterEntry> visitor)
+      throws SQLException {
     try (Query query =
         new Query(
             connection,
-            "SELECT w.entries, s.window_start FROM main.__marmot_writers w, main.__marmot_state s"
-                + " WHERE w.position>=s.window_start ORDER BY w.position")) {
-      query.forEach(
-          row -> {
-            long start = row.number(1); // the first row may have older ones, too
-            WriterEntries.decode(
-                row.bytes(0),
-                entry -> {
-                  if (entry.position() >= start) {
-                    entries.add(entry);
-                  }
-                });
-          });
+            "SELECT position,entries FROM main.__marmot_writers WHERE position>=?1 ORDER BY position")) {
+      query
+          .bind(1, from)
+          .whileTrue(
+              row -> {
+                WriterEntries.decode(
+                    row.bytes(1),
+                    entry -> {
+                      if (entry.position() >= from && entry.position() < to) {
+                        visitor.accept(entry);
+                      }
+                    });
+                return row.number(0) < to - 1;
+              });
     }
-    return entries;
   }
 
   public void save(long term, long position, long windowStart) throws SQLException {
@@ -203,23 +205,14 @@ public final class Bookkeeping implements AutoCloseable {
     }
   }
 
-  /** Deletes the writers before a position, except those that {@link WriterRetention} keeps. */
+  /** Deletes the writers before a position. */
   public void forgetWritersBelow(long position) throws SQLException {
     forgetWriters.bind(1, position).update();
   }
 
-  /**
-   * After an entry whose writers are not stored: {@link WriterHistory} relies on there being no
-   * gap.
-   */
-  public void forgetAllWriters() throws SQLException {
-    forgetAllWriters.update();
-  }
-
   @Override
   public void close() throws SQLException {
-    for (Query query :
-        List.of(savePosition, saveLast, saveEpoch, addWriters, forgetWriters, forgetAllWriters)) {
+    for (Query query : List.of(savePosition, saveLast, saveEpoch, addWriters, forgetWriters)) {
       query.close();
     }
   }

@@ -2,12 +2,10 @@ package dev.marmot.sqlite.file.kept;
 
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.ConflictHead;
-import dev.marmot.sqlite.ForgottenRange;
 import dev.marmot.sqlite.LoggedConflict;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.RowPatches;
-import dev.marmot.sqlite.file.bookkeeping.WriterRetention;
 import dev.marmot.sqlite.file.codec.ChangeSetCodec;
 import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.schema.Sql;
@@ -17,7 +15,6 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.IntSupplier;
 import java.util.function.Predicate;
@@ -39,7 +36,7 @@ public final class ConflictLog implements AutoCloseable {
   private final Query image;
   private final Query trim;
   private final Query count;
-  private final WriterRetention writers;
+
   private Predicate<String> disposable = table -> false;
   private boolean grown;
   private long addedBytes;
@@ -53,7 +50,7 @@ public final class ConflictLog implements AutoCloseable {
     this.connection = connection;
     this.clock = clock;
     this.most = most;
-    writers = new WriterRetention(connection);
+
     add =
         new Query(
             connection,
@@ -192,10 +189,7 @@ public final class ConflictLog implements AutoCloseable {
    * @param key names the table as this node knows it; see {@link ConflictKeys} for the identity
    */
   public void add(RowKey key, Conflict conflict) throws SQLException {
-    Optional<ForgottenRange> range = conflict.onlyIfWrittenIn();
-    if (range.isPresent() && !writers.mayBeUnseen(conflict.losing().keyHash(), range.get())) {
-      return;
-    }
+
     long position = conflict.position();
     // The change sets of one position can orphan several rows under one key.
     while (!insert(key, conflict, position)
@@ -281,11 +275,6 @@ public final class ConflictLog implements AutoCloseable {
     disposable = tables;
   }
 
-  /** See {@link WriterRetention#keepFrom}. Thread-safe. */
-  public void keepWritersFrom(long position) {
-    writers.keepFrom(position);
-  }
-
   /** Entries were added by other means. */
   public void grown() {
     grown = true;
@@ -301,7 +290,7 @@ public final class ConflictLog implements AutoCloseable {
    * the lowest positions go.
    */
   public void trim() throws SQLException {
-    writers.save();
+
     if (grown && !archived && count.number(0) > most.getAsInt()) {
       trim.bind(1, most.getAsInt()).update();
     }
@@ -316,7 +305,7 @@ public final class ConflictLog implements AutoCloseable {
 
   @Override
   public void close() throws SQLException {
-    writers.close();
+
     for (Query query : List.of(add, replace, raise, image, trim, count)) {
       query.close();
     }

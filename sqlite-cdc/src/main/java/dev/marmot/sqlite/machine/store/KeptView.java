@@ -10,7 +10,6 @@ import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.apply.merge.DeclaredReference;
 import dev.marmot.sqlite.file.bookkeeping.StoreOptions;
-import dev.marmot.sqlite.file.bookkeeping.WriterRetention;
 import dev.marmot.sqlite.file.kept.ConflictKeys;
 import dev.marmot.sqlite.file.kept.ConflictLog;
 import dev.marmot.sqlite.file.kept.HeldRows;
@@ -21,7 +20,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
@@ -29,7 +27,7 @@ import java.util.function.Predicate;
 public final class KeptView {
   private final CurrentFile file;
   private final StoreOptions options;
-  private volatile OptionalLong writersFrom = OptionalLong.empty();
+
   private volatile Optional<ConflictRetention> retention = Optional.empty();
 
   KeptView(CurrentFile file, StoreOptions options) {
@@ -41,7 +39,6 @@ public final class KeptView {
   private void configure(StoreSides sides) {
     ConflictLog conflicts = sides.write().kept().conflicts();
     retention.ifPresent(archive -> conflicts.leaveExcess());
-    writersFrom.ifPresent(conflicts::keepWritersFrom);
   }
 
   private StatusSide status() {
@@ -69,21 +66,6 @@ public final class KeptView {
     retention = Optional.of(created);
     configure(file.sides());
     return created;
-  }
-
-  /**
-   * Keeps the writers after a position beyond the writer window, so that a change set with that
-   * base causes no false conflicts. Call before the first apply transaction, and then regularly.
-   */
-  public void keepWritersAfter(long base) {
-    writersFrom =
-        OptionalLong.of(status().read("read the writers", in -> WriterRetention.cut(in, base)));
-    configure(file.sides());
-  }
-
-  /** The position after which the stored writers fit so many bytes; reads all of them. */
-  public long writersFitAfter(long maxBytes) {
-    return status().read("read the writers", in -> WriterRetention.fitsAfter(in, maxBytes));
   }
 
   /** Call after {@link #archiveConflicts}. */

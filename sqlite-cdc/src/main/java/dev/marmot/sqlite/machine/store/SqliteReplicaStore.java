@@ -9,7 +9,7 @@ import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RolledBack;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.Snapshot;
-import dev.marmot.sqlite.WriterEntry;
+import dev.marmot.sqlite.StoredWriters;
 import dev.marmot.sqlite.apply.ApplyTransaction;
 import dev.marmot.sqlite.apply.Outlook;
 import dev.marmot.sqlite.apply.PreparedMigration;
@@ -114,8 +114,13 @@ public final class SqliteReplicaStore implements ReplicaStore {
   }
 
   @Override
-  public List<WriterEntry> writers() {
-    return sides().status().read("read the writers", Bookkeeping::writers);
+  public StoredWriters writers() {
+    return (from, to, visitor) ->
+        sides()
+            .watch()
+            .run(
+                "read the writers",
+                () -> Bookkeeping.readWriters(sides().write().connection(), from, to, visitor));
   }
 
   @Override
@@ -147,7 +152,7 @@ public final class SqliteReplicaStore implements ReplicaStore {
   }
 
   @Override
-  public List<WriterEntry> writers(Snapshot snapshot) {
+  public StoredWriters writers(Snapshot snapshot) {
     return SqliteSnapshot.of(snapshot).writers();
   }
 
@@ -231,6 +236,11 @@ public final class SqliteReplicaStore implements ReplicaStore {
   @Override
   public long newestSeq() {
     return sides().watch().use("read the change log", sides()::newestSeq);
+  }
+
+  @Override
+  public long watermark() {
+    return sides().watch().use("read the position", () -> sides().watermark(options.clock()));
   }
 
   @Override

@@ -39,6 +39,7 @@ import dev.marmot.sqlite.file.triggers.StandbyTrigger;
 import dev.marmot.sqlite.migration.apply.SchemaApplier;
 import dev.marmot.sqlite.migration.apply.SchemaTarget;
 import dev.marmot.sqlite.migration.apply.UnsharedSchema;
+import dev.marmot.sqlite.migration.capture.LateRows;
 import dev.marmot.sqlite.migration.capture.MigrationWatch;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import java.io.IOException;
@@ -46,6 +47,7 @@ import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -189,6 +191,12 @@ record StoreSides(
 
   long newestSeq() throws SQLException {
     return capture.newestSeq(watch.version());
+  }
+
+  /** The position is read first: a row that is deferred after that has a later one. */
+  long watermark(InstantSource clock) throws SQLException {
+    long taken = capture.takenUpTo(memory.state().position());
+    return LateRows.seenByRebuild(capture.connection(), taken, clock);
   }
 
   /** The applier has committed a transaction. */

@@ -11,6 +11,7 @@ import dev.marmot.sqlite.WriterEntry;
 import dev.marmot.sqlite.file.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.file.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.file.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.file.bookkeeping.WriterIndex;
 import dev.marmot.sqlite.file.ddl.FileSchema;
 import dev.marmot.sqlite.file.ddl.IdentifiedTables;
 import dev.marmot.sqlite.file.ddl.MigratedTable;
@@ -29,6 +30,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Who wrote the rows of a file before a schema change, and which of them its author had seen.
@@ -40,7 +42,8 @@ final class RowWriters {
   private final DatabaseSchema schema;
   private final long file;
   private final Map<String, CanonicalKey> keys = new HashMap<>();
-  private final Map<Long, WriterEntry> writers = new HashMap<>();
+  private final WriterIndex writers;
+  private final long windowStart;
   private final Map<Long, Map<Long, List<SqliteValue>>> pending = new HashMap<>();
 
   RowWriters(Connection connection, StoreOptions options, FileSchema known, OrderedSchema change)
@@ -48,13 +51,10 @@ final class RowWriters {
     this.known = known;
     this.change = change;
     this.schema = IdentifiedTables.of(options.schemaReader().read(connection), known);
-    for (WriterEntry entry : Bookkeeping.writers(connection)) {
-      for (long hash : entry.keyHashes()) {
-        writers.put(hash, entry); // the newest comes last
-      }
-    }
+    this.writers = new WriterIndex(Bookkeeping.writers(connection), Long.MAX_VALUE);
     ReplicaState state = Bookkeeping.load(connection);
     this.file = state.file();
+    this.windowStart = state.windowStart();
     Map<Long, TableSchema> byNumber = new HashMap<>();
     schema.all().forEach(table -> byNumber.put(table.id(), table));
     try (ChangeLog log = ChangeLog.open(connection, schema)) {
@@ -109,8 +109,12 @@ final class RowWriters {
     return pending.getOrDefault(table.id(), Map.of());
   }
 
+  private @Nullable WriterEntry lastWriter(long hash) {
+    return writers.find(hash, windowStart, _ -> true);
+  }
+
   Claim claim(TableSchema table, long hash) {
-    WriterEntry writer = writers.get(hash);
+    WriterEntry writer = lastWriter(hash);
     boolean unseen =
         writer != null && writer.position() > change.seen() && writer.origin() != change.origin();
     Standing standing =
@@ -122,13 +126,13 @@ final class RowWriters {
 
   /** Whether this file wrote the row last. */
   boolean isOwn(TableSchema table, long hash) {
-    WriterEntry writer = writers.get(hash);
+    WriterEntry writer = lastWriter(hash);
     return pending(table).containsKey(hash) || (writer != null && writer.file() == file);
   }
 
   /** Adds a row that the change takes away to the conflict log. */
   void logDropped(ConflictLog conflicts, TableSchema table, RowImage row) throws SQLException {
-    WriterEntry writer = writers.get(row.keyHash());
+    WriterEntry writer = lastWriter(row.keyHash());
     // A pending row is an entry of its own: other nodes log the version that they have.
     int loser = writer == null || pending(table).containsKey(row.keyHash()) ? 0 : writer.origin();
     conflicts.add(

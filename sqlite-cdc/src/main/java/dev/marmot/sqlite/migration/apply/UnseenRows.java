@@ -2,9 +2,11 @@ package dev.marmot.sqlite.migration.apply;
 
 import dev.marmot.sqlite.OrderedSchema;
 import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.StoredWriters;
 import dev.marmot.sqlite.WriterEntry;
 import dev.marmot.sqlite.file.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.file.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.file.bookkeeping.WriterIndex;
 import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.ddl.ColumnDeclarations;
 import dev.marmot.sqlite.file.ddl.FileSchema;
@@ -21,11 +23,11 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
+import java.util.function.LongPredicate;
+import java.util.function.Predicate;
 
 /**
  * Rows of others that a schema change takes away, in whole or in part, or asks a value of, and that
@@ -79,23 +81,23 @@ record UnseenRows(Map<Long, List<List<SqliteValue>>> keys) {
       FileSchema next,
       OrderedSchema change)
       throws SQLException {
-    Set<Long> hashes = new HashSet<>();
-    for (WriterEntry writer : Bookkeeping.writers(connection)) {
-      if (writer.position() > change.seen() && writer.origin() != change.origin()) {
-        for (long hash : writer.keyHashes()) {
-          hashes.add(hash);
-        }
-      }
-    }
+    StoredWriters stored = Bookkeeping.writers(connection);
+    long from = Math.max(change.seen(), Bookkeeping.load(connection).windowStart() - 1) + 1;
+    Predicate<WriterEntry> foreign = writer -> writer.origin() != change.origin();
+    boolean[] any = {false};
+    stored.forEach(
+        from, Long.MAX_VALUE, it -> any[0] |= foreign.test(it) && it.keyHashes().length > 0);
+    WriterIndex writers = new WriterIndex(stored, Long.MAX_VALUE);
+    LongPredicate unseen = hash -> writers.find(hash, from, foreign) != null;
     Map<Long, List<List<SqliteValue>>> keys = new HashMap<>();
-    if (!hashes.isEmpty()) {
+    if (any[0]) {
       DatabaseSchema schema = IdentifiedTables.of(options.schemaReader().read(connection), known);
       for (MigratedTable table : known.tables().values()) {
         if (!going(table, next).isEmpty() || needsValues(table, next)) {
           for (TableSchema present : schema.tables().values()) {
             if (Sql.fold(present.name()).equals(Sql.fold(table.name()))) {
               CanonicalKey canonical = new CanonicalKey(present, schema.encoding());
-              keys.put(table.id(), keys(connection, options, present, canonical, hashes));
+              keys.put(table.id(), keys(connection, options, present, canonical, unseen));
             }
           }
         }
@@ -109,7 +111,7 @@ record UnseenRows(Map<Long, List<List<SqliteValue>>> keys) {
       StoreOptions options,
       TableSchema table,
       CanonicalKey canonical,
-      Set<Long> hashes)
+      LongPredicate unseen)
       throws SQLException {
     List<List<SqliteValue>> found = new ArrayList<>();
     try (RowReader reader = new RowReader(connection, table, options.maxRowBytes());
@@ -117,7 +119,7 @@ record UnseenRows(Map<Long, List<List<SqliteValue>>> keys) {
       all.forEach(
           row -> {
             StoredRow stored = reader.read(row);
-            if (hashes.contains(canonical.keyHash(canonical.encode(stored.key())))) {
+            if (unseen.test(canonical.keyHash(canonical.encode(stored.key())))) {
               found.add(stored.key());
             }
           });

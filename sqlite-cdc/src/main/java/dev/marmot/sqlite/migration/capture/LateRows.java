@@ -1,12 +1,13 @@
 package dev.marmot.sqlite.migration.capture;
 
 import dev.marmot.sqlite.Held;
+import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
-import dev.marmot.sqlite.WriterEntry;
 import dev.marmot.sqlite.file.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.file.bookkeeping.SchemaRule;
 import dev.marmot.sqlite.file.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.file.bookkeeping.WriterIndex;
 import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.db.Statements;
 import dev.marmot.sqlite.file.ddl.FileSchema;
@@ -21,15 +22,15 @@ import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
+import java.util.function.BiPredicate;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
@@ -40,7 +41,7 @@ import java.util.stream.Stream;
  * <p>A new table that resembles another one is noted as its possible copy. If that guess is wrong,
  * a few more writes count as concurrent with the rebuild.
  */
-final class LateRows {
+public final class LateRows {
   private static final String KEY = "copy of ";
 
   /** A tool does not pause for longer. */
@@ -50,10 +51,13 @@ final class LateRows {
   private final Map<Long, Long> copiedAt = new HashMap<>();
 
   private final Map<Long, TableSchema> tables = new HashMap<>();
-  private final List<WriterEntry> foreign = new ArrayList<>();
+
   private final List<RowImage> vanished = new ArrayList<>();
   private final List<RowKey> overwritten = new ArrayList<>();
   private String encoding = "";
+
+  /** Whether another file has written a key after a position. */
+  private BiPredicate<Long, Long> isForeign = (_, _) -> false;
 
   private LateRows() {}
 
@@ -72,33 +76,51 @@ final class LateRows {
 
   private void read(Connection then, FileSchema known, Layout now, StoreOptions options)
       throws SQLException {
-    try (Query notes =
-        new Query(then, "SELECT key,value FROM main.__marmot_meta WHERE key GLOB '" + KEY + "*'")) {
-      notes.forEach(
-          row -> {
-            long[] note =
-                Stream.of(row.text(1).split(" ", -1)).mapToLong(Long::parseLong).toArray();
-            MigratedTable table =
-                known.tables().get(Long.valueOf(row.text(0).substring(KEY.length())));
-            MigratedTable copy = known.tables().get(note[0]);
-            if (table != null
-                && copy != null
-                && options.clock().millis() - note[2] < VALID.toMillis()
-                && !isUnrelated(copy, table, now)
-                && isFilled(then, copy)) {
-              copiedAt.put(table.id(), note[1]);
-            }
-          });
+    for (Note note : notes(then, options.clock())) {
+      MigratedTable table = known.tables().get(note.table());
+      MigratedTable copy = known.tables().get(note.copy());
+      if (table != null && copy != null && !isUnrelated(copy, table, now) && isFilled(then, copy)) {
+        copiedAt.put(table.id(), note.position());
+      }
     }
     if (!copiedAt.isEmpty()) {
       DatabaseSchema schema = IdentifiedTables.of(options.schemaReader().read(then), known);
       schema.tables().values().forEach(table -> tables.put(table.identity(), table));
       encoding = schema.encoding();
-      long file = Bookkeeping.load(then).file();
-      Bookkeeping.writers(then).stream()
-          .filter(writer -> writer.file() != file)
-          .forEach(foreign::add);
+      ReplicaState state = Bookkeeping.load(then);
+      long from = Math.max(state.windowStart(), Collections.min(copiedAt.values()) + 1);
+      WriterIndex writers = WriterIndex.loaded(Bookkeeping.writers(then), from);
+      isForeign =
+          (hash, position) ->
+              writers.find(hash, Math.max(from, position + 1), it -> it.file() != state.file())
+                  != null;
     }
+  }
+
+  private record Note(long table, long copy, long position) {}
+
+  private static List<Note> notes(Connection connection, InstantSource clock) throws SQLException {
+    List<Note> valid = new ArrayList<>();
+    try (Query notes =
+        new Query(
+            connection, "SELECT key,value FROM main.__marmot_meta WHERE key GLOB '" + KEY + "*'")) {
+      notes.forEach(
+          row -> {
+            long[] note =
+                Stream.of(row.text(1).split(" ", -1)).mapToLong(Long::parseLong).toArray();
+            if (clock.millis() - note[2] < VALID.toMillis()) {
+              valid.add(
+                  new Note(Long.parseLong(row.text(0).substring(KEY.length())), note[0], note[1]));
+            }
+          });
+    }
+    return valid;
+  }
+
+  /** The oldest position up to which a rebuild that may be under way has seen the rows. */
+  public static long seenByRebuild(Connection connection, long position, InstantSource clock)
+      throws SQLException {
+    return notes(connection, clock).stream().mapToLong(Note::position).reduce(position, Math::min);
   }
 
   /** A rebuild drops or renames its copy, or else has named it after the table. */
@@ -121,22 +143,18 @@ final class LateRows {
     if (table == null || position == null) {
       return keys;
     }
-    Set<Long> hashes =
-        foreign.stream()
-            .filter(writer -> writer.position() > position)
-            .flatMapToLong(writer -> LongStream.of(writer.keyHashes()))
-            .boxed()
-            .collect(Collectors.toSet());
+
     CanonicalKey canonical = new CanonicalKey(table, encoding);
     return key -> {
       long hash = canonical.keyHash(canonical.encode(key));
+      boolean late = isForeign.test(hash, position);
       Optional<StoredRow> row =
-          hashes.contains(hash) ? rows.vanished(key).filter(StoredRow::whole) : Optional.empty();
+          late ? rows.vanished(key).filter(StoredRow::whole) : Optional.empty();
       if (row.isPresent()) {
         vanished.add(row.get().image(table.shape(), hash));
         return;
       }
-      if (hashes.contains(hash)) {
+      if (late) {
         overwritten.add(new RowKey(table.name(), canonical.encode(key)));
       }
       keys.add(key);

@@ -296,7 +296,9 @@ final class InstallTest extends WithReplicas {
     assertThat(b.store.state().minEpoch()).isEqualTo(a.store.state().minEpoch());
     assertThat(b.store.state().windowStart()).isEqualTo(25);
     assertThat(b.store.state().term()).isEqualTo(4);
-    assertThat(b.store.writers()).usingRecursiveComparison().isEqualTo(a.store.writers());
+    assertThat(b.store.writers().from(25))
+        .usingRecursiveComparison()
+        .isEqualTo(a.store.writers().from(25));
     assertThat(b.store.facts().mustInstall()).isFalse();
     b.reopen();
     assertThat(b.store.state().position()).isEqualTo(50);

@@ -272,8 +272,8 @@ final class SqliteReplicaStoreTest extends WithReplicas {
     assertThat(a.store.state().windowStart()).isEqualTo(41);
     assertThat(a.store.state().lastOf(2)).isEqualTo(new LastApplied(3, 4, 5, new LogRow(7, 8), -6));
     assertThat(a.store.state().minEpochOf(2)).isEqualTo(3);
-    assertThat(a.store.writers()).hasSize(1);
-    assertThat(a.store.writers().get(0).keyHashes()).containsExactly(3);
+    assertThat(a.store.writers().from(41)).hasSize(1);
+    assertThat(a.store.writers().from(41).get(0).keyHashes()).containsExactly(3);
     assertThat(a.store.meta("cluster")).contains("c1");
     assertThat(a.store.meta("node")).isEmpty();
     assertThat(a.store.warnings()).singleElement().asString().contains("rejected", "test");

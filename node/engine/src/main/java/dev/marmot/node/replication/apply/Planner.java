@@ -32,6 +32,7 @@ import dev.marmot.sqlite.file.codec.FrameSize;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
@@ -304,7 +305,8 @@ public final class Planner {
         record.getUnfinished(),
         record.getChecksumsList(),
         record.getKeys(),
-        record.getDeferred());
+        record.getDeferred(),
+        record.hasWatermark() ? OptionalLong.of(record.getWatermark()) : OptionalLong.empty());
   }
 
   private record Load(List<SchemaPart> schema, List<RowImage> rows) {}

@@ -1,6 +1,5 @@
 package dev.marmot.node.replication.mirror;
 
-import com.google.common.base.Suppliers;
 import dev.marmot.node.replication.apply.MirrorGate;
 import dev.marmot.node.replication.mirror.OpenMirror.Standing;
 import dev.marmot.node.replication.order.ChunkIndex;
@@ -14,20 +13,16 @@ import dev.marmot.sqlite.ProtocolRules;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.Snapshot;
-import dev.marmot.sqlite.WriterEntry;
 import dev.marmot.sqlite.apply.snapshot.SqliteSnapshot;
 import dev.marmot.sqlite.capture.patch.MirrorLink;
+import dev.marmot.sqlite.file.bookkeeping.WriterIndex;
 import dev.marmot.sqlite.machine.store.SqliteReplicaStore;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Function;
-import java.util.function.Supplier;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -244,32 +239,20 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
   public void seed(long after, Function<List<RowImage>, List<Rows>> others) {
     store.captureSchemaChange();
     reachFile();
-    Supplier<Map<Long, Long>> writes = Suppliers.memoize(this::lastWrites);
+    WriterIndex writes = new WriterIndex(store.writers(), Long.MAX_VALUE);
     KnownRows unchanged =
         keys ->
-            others.apply(keys).stream()
-                .flatMap(theirs -> unchangedSince(theirs, writes.get()))
-                .toList();
+            others.apply(keys).stream().flatMap(theirs -> unchangedSince(theirs, writes)).toList();
     supply.attempt(() -> supply.seed(after, unchanged));
   }
 
-  /** By key hash, the position of the last write in the file's writer window. */
-  private Map<Long, Long> lastWrites() {
-    Map<Long, Long> writes = new HashMap<>();
-    for (WriterEntry entry : store.writers()) {
-      LongStream.of(entry.keyHashes())
-          .forEach(key -> writes.merge(key, entry.position(), Math::max));
-    }
-    return writes;
-  }
-
   /** Another node's rows that are still the ordered ones at this file's position. */
-  private Stream<RowImage> unchangedSince(Rows theirs, Map<Long, Long> writes) {
+  private Stream<RowImage> unchangedSince(Rows theirs, WriterIndex writes) {
     ReplicaState file = store.state();
     return theirs.position() > file.position() || theirs.position() + 1 < file.windowStart()
         ? Stream.empty()
         : theirs.rows().stream()
-            .filter(row -> writes.getOrDefault(row.keyHash(), -1L) <= theirs.position());
+            .filter(row -> writes.find(row.keyHash(), theirs.position() + 1, _ -> true) == null);
   }
 
   @Override

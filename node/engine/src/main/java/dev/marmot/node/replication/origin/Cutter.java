@@ -6,7 +6,6 @@ import dev.marmot.node.replication.order.Checksum;
 import dev.marmot.node.replication.order.Outlines;
 import dev.marmot.node.replication.order.ProtocolViolation;
 import dev.marmot.proto.v1.DeferredKeys;
-import dev.marmot.proto.v1.Fence;
 import dev.marmot.proto.v1.Record;
 import dev.marmot.sqlite.CapturedChanges;
 import dev.marmot.sqlite.ChangeSetId;
@@ -52,17 +51,17 @@ public final class Cutter {
    * @param outlines is told of it
    */
   public InFlight cut(ChangeSetId id, CapturedChanges captured, Outlines outlines) {
-    return cut(id, captured, outlines, false);
+    return cut(id, captured, outlines, Record.newBuilder());
   }
 
-  /** The same; with {@code continued} it counts only together with the change sets that follow. */
-  InFlight cut(ChangeSetId id, CapturedChanges captured, Outlines outlines, boolean continued) {
+  /** The same with a record that has the fields which do not follow from the changes. */
+  InFlight cut(ChangeSetId id, CapturedChanges captured, Outlines outlines, Record.Builder record) {
     List<RowImage> outline = new ArrayList<>(captured.rows().size());
     InFlight f =
         cut(
             id,
             captured,
-            Record.newBuilder().setContinued(continued),
+            record,
             new Room(inlineLimit, rules.chunkBytes() - inlineLimit),
             rows -> outline.addAll(ChangeSetCodec.outlines(rows)));
     if (captured.schema().isEmpty()) {
@@ -72,11 +71,11 @@ public final class Cutter {
   }
 
   /** A part of a large transaction: its record is small, and none of its rows stays in memory. */
-  InFlight part(ChangeSetId id, CapturedChanges captured, boolean continued) {
+  InFlight part(ChangeSetId id, CapturedChanges captured, Record.Builder record) {
     return cut(
         id,
         captured,
-        Record.newBuilder().setContinued(continued).setJoined(!captured.complete()),
+        record.setJoined(!captured.complete()),
         new Room(0, MOST_PART_SCHEMA_BYTES),
         rows -> {});
   }
@@ -168,20 +167,20 @@ public final class Cutter {
     }
   }
 
-  /** A fence is a change set without rows: its number makes it happen exactly once. */
-  InFlight fence(ChangeSetId id, Fence fence, long maxSeq, LogRow newest, ReplicaState state) {
-    Record record =
-        Record.newBuilder()
-            .setId(id.toWire())
-            .setMaxSeq(maxSeq)
-            .setNewestSeq(newest.seq())
-            .setMark(newest.mark())
-            .setFile(state.file())
-            .setBase(state.position())
-            .setSchemaVersion(state.schemaVersion())
-            .setFence(fence)
-            .build();
-    return new InFlight(id, record, 0, 0);
+  /**
+   * A change set without rows, for a fence or a watermark: its number makes it happen exactly once.
+   */
+  InFlight empty(
+      ChangeSetId id, Record.Builder record, long maxSeq, LogRow newest, ReplicaState state) {
+    record
+        .setId(id.toWire())
+        .setMaxSeq(maxSeq)
+        .setNewestSeq(newest.seq())
+        .setMark(newest.mark())
+        .setFile(state.file())
+        .setBase(state.position())
+        .setSchemaVersion(state.schemaVersion());
+    return new InFlight(id, record.build(), 0, 0);
   }
 
   /** What a record may hold itself, in place of chunks. */

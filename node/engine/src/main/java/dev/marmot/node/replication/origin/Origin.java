@@ -10,6 +10,7 @@ import dev.marmot.node.replication.order.Outlines;
 import dev.marmot.proto.v1.Epoch;
 import dev.marmot.proto.v1.Fence;
 import dev.marmot.proto.v1.OrderItem;
+import dev.marmot.proto.v1.Record;
 import dev.marmot.proto.v1.SchemaPart;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.OrderedLogs;
@@ -30,6 +31,7 @@ import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -76,6 +78,7 @@ public final class Origin {
   private LogRow newest = LogRow.NONE;
   private Attempt hello = new Attempt();
   private RecordSender recordSender;
+  private volatile OwnWatermark watermark = new OwnWatermark();
   private boolean splitting;
   private boolean withholds;
   private boolean continuing;
@@ -141,6 +144,7 @@ public final class Origin {
     newest = LogRow.NONE;
     flight.land(f -> true);
     sentSchema.clear();
+    watermark = new OwnWatermark();
     hello = new Attempt();
     recordSender = new RecordSender(proposals, rules);
   }
@@ -230,30 +234,27 @@ public final class Origin {
       return false;
     }
     LastApplied last = state.lastOf(self);
-    boolean sameFile = last.file() == state.file() || !rules.keep(Rule.FILE_IDENTITY);
-    boolean after = sameFile && rules.keep(Rule.CAPTURE_AFTER_MAX_SEQ);
+    boolean after = isOfFile(last, state) && rules.keep(Rule.CAPTURE_AFTER_MAX_SEQ);
     long from = Math.max(capturedSeq, after ? last.maxSeq() : 0);
-    Fence fence =
-        continuing || flight.awaitsParts()
-            ? null
-            : fences.poll(); // it would count as the last part
+    boolean betweenParts = continuing || flight.awaitsParts();
+    Fence fence = betweenParts ? null : fences.poll(); // it would count as the last part
     if (fence != null) {
-      LogRow known = newest.seq() == 0 && sameFile ? last.newest() : newest;
-      flight.add(cutter.fence(nextId(), fence, from, known, state));
-      number++;
+      sendEmpty(Record.newBuilder().setFence(fence), from, state);
       return true;
     }
-    if (now < gatherUntil || drained) {
+    boolean announces = !betweenParts && holdsWindow(state);
+    if (now < gatherUntil || (drained && !announces)) {
       return false;
     }
-    store.captureSchemaChange();
-    long newestSeq = store.newestSeq();
+    long newestSeq = watermark.newestSeq(store, state, from, now);
     large.look(newestSeq, now);
     long waiting = newestSeq - from;
     if (waiting <= 0) {
       drained = true;
       flight.endParts();
-      return false;
+      OptionalLong announced = announces ? watermark.take(from) : OptionalLong.empty();
+      announced.ifPresent(it -> sendEmpty(Record.newBuilder().setWatermark(it), from, state));
+      return announced.isPresent();
     }
     if (flight.underWay() > 0
         && !continuing
@@ -280,6 +281,24 @@ public final class Origin {
     return true;
   }
 
+  /**
+   * Whether the other nodes may keep writers only because of this origin's watermark. Thread-safe.
+   */
+  private boolean holdsWindow(ReplicaState state) {
+    return watermark.isReached(state) && state.writers().mayWrite(self);
+  }
+
+  private void sendEmpty(Record.Builder record, long from, ReplicaState state) {
+    LastApplied last = state.lastOf(self);
+    LogRow known = newest.seq() == 0 && isOfFile(last, state) ? last.newest() : newest;
+    flight.add(cutter.empty(nextId(), record, from, known, state));
+    number++;
+  }
+
+  private boolean isOfFile(LastApplied last, ReplicaState state) {
+    return last.file() == state.file() || !rules.keep(Rule.FILE_IDENTITY);
+  }
+
   /** A part has rows as later transactions left them, so the rest of the log must follow it. */
   private CaptureLimits limits(long from) {
     CaptureLimits split = large.limits(from);
@@ -304,10 +323,14 @@ public final class Origin {
                 && !standby
                 && !changes.complete()
                 && (changes.schema().isEmpty() || rules.keep(Rule.SCHEMA_JOINS_ITS_PARTS)));
+    Record.Builder record = Record.newBuilder().setContinued(part);
+    if (changes.complete() && !changes.unfinished() && state.writers().mayWrite(self)) {
+      watermark.take(changes.maxSeq()).ifPresent(record::setWatermark);
+    }
     InFlight next =
         joined
-            ? cutter.part(nextId(), changes, part)
-            : cutter.cut(nextId(), changes, outlines, part);
+            ? cutter.part(nextId(), changes, record)
+            : cutter.cut(nextId(), changes, outlines, record);
     flight.add(next);
     sentSchemaChange = !changes.schema().isEmpty();
     continuing = part;
@@ -430,6 +453,7 @@ public final class Origin {
     Progress last = progress;
     return last.inFlight() > 0
         || !last.ready()
+        || holdsWindow(now)
         || now.minEpochOf(self) != before.minEpochOf(self)
         || now.lastOf(self).number() != before.lastOf(self).number()
         || now.writers().number() != before.writers().number();

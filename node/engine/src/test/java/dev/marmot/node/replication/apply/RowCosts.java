@@ -1,17 +1,19 @@
 package dev.marmot.node.replication.apply;
 
 import dev.marmot.sqlite.ProtocolRules;
+import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.TableShape;
 import dev.marmot.sqlite.WriterEntry;
 import dev.marmot.sqlite.file.codec.ChangeSetCodec;
 import dev.marmot.sqlite.file.codec.Slicer;
-import dev.marmot.sqlite.mirror.WriterWindow;
+import dev.marmot.sqlite.mirror.WriterLog;
 import dev.marmot.sqlite.schema.CanonicalKey;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
@@ -46,8 +48,9 @@ public class RowCosts {
 
   private final List<RowImage> rows = LongStream.range(0, ROWS).mapToObj(RowCosts::row).toList();
   private final byte[] frame = ChangeSetCodec.encode(rows);
-  private final WriterWindow window =
-      new WriterWindow(ProtocolRules.ALL.windowKeys(), List.of(), 0);
+  private final WriterLog window =
+      new WriterLog(
+          ProtocolRules.ALL, (_, _, _) -> {}, new ReplicaState(0, -1, 1, 0, Map.of(), Map.of(), 0));
   private long position;
 
   private static long hash(long key) {
@@ -94,7 +97,8 @@ public class RowCosts {
   public long hashKeysAndRememberWriters() {
     long[] hashes = hashKeys();
     window.add(new WriterEntry(position, 0, 1, 1, hashes));
-    window.trim(position);
+    window.trim(position++);
+    window.committed();
     return window.start();
   }
 }

@@ -79,7 +79,7 @@ final class SqliteProcess implements AutoCloseable {
             all.chunkBytes(),
             mix.leftOut(ProtocolRules.Rule.class));
     store = SqliteReplicaStore.open(server.file, options(server, mix));
-    store.kept().keepWritersAfter(-1);
+
     interrupted = new Interrupted(server);
     interrupted.strikeInstalls();
     watched = interrupted.around(store);

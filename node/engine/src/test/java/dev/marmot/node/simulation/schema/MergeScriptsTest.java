@@ -151,7 +151,10 @@ final class MergeScriptsTest {
           TablePatterns.NONE, ProtocolRules.ALL.windowKeys(), OptionalInt.of(4));
     }
     if (script.contains("tiny window")) {
-      return node.withKeyBlocks(TablePatterns.NONE, 5, OptionalInt.empty());
+      return node.withKeyBlocks().withWindow(5, 200);
+    }
+    if (script.contains("fixed window")) {
+      return node.withKeyBlocks().withWindow(5, 5);
     }
     return script.contains("blocks") ? node.withKeyBlocks() : node;
   }
@@ -196,7 +199,8 @@ final class MergeScriptsTest {
   private void play(MergingCluster cluster, String line) throws Exception {
     String[] words = line.split(" ", 3);
     switch (words[0]) {
-      case "rest", "feed", "restored", "blocks", "small", "tiny", "cascading" -> cluster.rest();
+      case "rest", "feed", "restored", "blocks", "small", "tiny", "fixed", "cascading" ->
+          cluster.rest();
 
       case "mirror" -> losesMirror = true;
       case "stall" -> cluster.logs.stall();

@@ -135,7 +135,13 @@ final class MigratingNode implements AutoCloseable {
   }
 
   MigratingNode without(Set<Rule> leftOut) {
-    rules = new ProtocolRules(rules.windowKeys(), rules.pieceBytes(), rules.chunkBytes(), leftOut);
+    rules =
+        new ProtocolRules(
+            rules.windowKeys(),
+            rules.maxWindowKeys(),
+            rules.pieceBytes(),
+            rules.chunkBytes(),
+            leftOut);
     return this;
   }
 
@@ -160,13 +166,21 @@ final class MigratingNode implements AutoCloseable {
     return withKeyBlocks(TablePatterns.NONE, rules.windowKeys(), OptionalInt.empty());
   }
 
-  /** The same with a writer window of so many keys, and perhaps {@code --key-reserve}. */
+  /**
+   * The same with a writer window that is fixed at so many keys, and perhaps {@code --key-reserve}.
+   */
   MigratingNode withKeyBlocks(TablePatterns excluded, int window, OptionalInt reserve) {
     SharedOptions shared = new SharedOptions(reserve, TablePatterns.NONE, 100_000);
     new ClusterSettings(0, Set.of(1, 2, 3), shared).saveAsFirst(file);
     configured =
         options -> options.withKeysOf(new KeyOwner(id, Set.of(1, 2, 3))).withExcluded(excluded);
-    rules = new ProtocolRules(window, rules.pieceBytes(), rules.chunkBytes(), rules.leftOut());
+    return withWindow(window, window);
+  }
+
+  /** With a writer window of so many keys, which grows up to the second number. */
+  MigratingNode withWindow(int keys, long maxKeys) {
+    rules =
+        new ProtocolRules(keys, maxKeys, rules.pieceBytes(), rules.chunkBytes(), rules.leftOut());
     return this;
   }
 

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import dev.marmot.sqlite.ProtocolRules.Rule;
 import dev.marmot.sqlite.file.bookkeeping.SchemaPace;
-import dev.marmot.sqlite.schema.TablePatterns;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -13,7 +12,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.OptionalInt;
 import java.util.Random;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -325,7 +323,8 @@ final class WholeTransactionsTest {
                     new RandomApplication(id, file, random, false, line -> {}))
                 .withoutPowerLosses()
                 .without(leftOut)
-                .withKeyBlocks(TablePatterns.NONE, WINDOW, OptionalInt.empty())
+                .withKeyBlocks()
+                .withWindow(WINDOW, 4L * WINDOW)
                 .withWholeTransactions();
         nodes.add(node.merging(true));
         files.add(new SqlFile(file));

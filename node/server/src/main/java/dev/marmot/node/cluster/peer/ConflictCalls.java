@@ -46,16 +46,17 @@ public final class ConflictCalls {
 
   /** What this node answers. */
   public static Map<String, PeerHandler> handlers(SqliteReplicaStore store) {
-    OwnBase base = new OwnBase(store);
+
     return Map.ofEntries(
-        HEADS.atOnce(request -> heads(store, base, request)),
+        HEADS.atOnce(request -> heads(store, request)),
         IMAGES.atOnce(request -> images(store, request)));
   }
 
-  private static ConflictHeadsReply heads(
-      SqliteReplicaStore store, OwnBase base, ConflictHeadsRequest request) {
+  private static ConflictHeadsReply heads(SqliteReplicaStore store, ConflictHeadsRequest request) {
     ConflictHeadsReply.Builder reply =
-        ConflictHeadsReply.newBuilder().setFile(store.state().file()).setOldestBase(base.get());
+        ConflictHeadsReply.newBuilder()
+            .setFile(store.state().file())
+            .setPosition(store.state().position());
     for (ConflictHead head : store.kept().conflictHeads(request.getAfter(), PAGE)) {
       reply.addHeads(summary(head));
     }

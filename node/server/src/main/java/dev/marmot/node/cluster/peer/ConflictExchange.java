@@ -6,8 +6,6 @@ import dev.marmot.proto.v1.ConflictHeadsRequest;
 import dev.marmot.raft.Member;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.RaftNode;
-import dev.marmot.sqlite.ReplicaState;
-import dev.marmot.sqlite.file.bookkeeping.WriterRetention;
 import dev.marmot.sqlite.file.kept.RemovedRow;
 import dev.marmot.sqlite.machine.store.SqliteReplicaStore;
 import java.time.Duration;
@@ -16,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,22 +30,15 @@ public final class ConflictExchange implements AutoCloseable {
   /** When nothing was ordered in so many rounds, only one in so many asks. */
   private static final int STILL_ROUNDS = 5;
 
-  /** Rounds between two measurements of the stored writers. */
-  private static final int MEASURE_ROUNDS = 5;
-
   private final RaftNode raft;
   private final SqliteReplicaStore store;
   private final Replicator replicator;
   private final Map<NodeId, ConflictId> ledgers = new HashMap<>();
   private final ConflictFetcher fetcher;
   private final PeerRounds rounds;
-  private final NodeId self;
-  private final OwnBase ownBase;
-  private final NeededWriters needed = new NeededWriters();
+
   private long ownLedger;
-  private long measuredAt = -1;
-  private long fitsAfter = -1;
-  private int sinceMeasured;
+
   private long position;
   private long still;
 
@@ -60,8 +50,7 @@ public final class ConflictExchange implements AutoCloseable {
       ConflictFetcher fetcher) {
     this.raft = raft;
     this.store = store;
-    this.self = self;
-    this.ownBase = new OwnBase(store);
+
     this.replicator = replicator;
     this.fetcher = fetcher;
     this.rounds = new PeerRounds(self, "conflicts", EVERY);
@@ -94,25 +83,6 @@ public final class ConflictExchange implements AutoCloseable {
         log.atDebug().addKeyValue("node", member.id()).setCause(e).log("conflicts not exchanged");
       }
     }
-    if (store.doubt().isEmpty()) {
-      releaseWriters(others);
-    }
-  }
-
-  /** Lets the store delete the writers that no member needs, and those beyond the size limit. */
-  private void releaseWriters(List<Member> others) {
-    needed.reported(self, ownBase.get());
-    ReplicaState state = store.state();
-    List<NodeId> members = Stream.concat(Stream.of(self), others.stream().map(Member::id)).toList();
-    long oldest = needed.oldest(members, state.position());
-    if (oldest < state.windowStart()
-        && ++sinceMeasured >= MEASURE_ROUNDS
-        && measuredAt != state.windowStart()) {
-      sinceMeasured = 0;
-      measuredAt = state.windowStart();
-      fitsAfter = store.kept().writersFitAfter(WriterRetention.MAX_BYTES);
-    }
-    store.kept().keepWritersAfter(Math.max(oldest, fitsAfter));
   }
 
   /** Reads on in another node's log, to its end. */
@@ -122,7 +92,7 @@ public final class ConflictExchange implements AutoCloseable {
       ConflictHeadsReply reply =
           fetcher.nextPage(
               node, ConflictHeadsRequest.newBuilder().setRemovedAfter(ledger.id()).build());
-      needed.reported(node, reply.getOldestBase());
+
       if (!learnRemoved(node, ledger, reply) && reply.getHeadsCount() == 0) {
         return;
       }

@@ -111,7 +111,7 @@ public final class ConflictFetcher implements AutoCloseable {
       if (!heads.isEmpty()) {
         List<ConflictHead> lacking = store.kept().lackingConflicts(heads);
         if (!lacking.isEmpty()) {
-          store.kept().removedRows().await(reply.getOldestBase().getPosition());
+          store.kept().removedRows().await(reply.getPosition());
         }
         learn(node, lacking);
         cursor.read = new ConflictId(reply.getFile(), heads.get(heads.size() - 1).id());

@@ -28,6 +28,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
@@ -85,7 +86,8 @@ class MetersTest {
             false,
             List.of(),
             KeyState.getDefaultInstance(),
-            DeferredKeys.getDefaultInstance()));
+            DeferredKeys.getDefaultInstance(),
+            OptionalLong.empty()));
   }
 
   @Test
