@@ -38,6 +38,11 @@ public record CaptureLimits(int rows, long bytes, int part, long maxSeq, Prefix 
     return new CaptureLimits(rows, bytes, Integer.MAX_VALUE, maxSeq, prefix);
   }
 
+  /** Whether the parts of a larger transaction share an entry, as after {@link #orAll}. */
+  public boolean joinsParts() {
+    return part == Integer.MAX_VALUE;
+  }
+
   /** The same, but the oldest transactions may be a complete change set of their own. */
   public CaptureLimits orPrefix(Prefix allowed) {
     return new CaptureLimits(rows, bytes, part, maxSeq, allowed);

@@ -5,6 +5,7 @@ import dev.marmot.proto.v1.KeyState;
 import dev.marmot.proto.v1.SchemaPart;
 import dev.marmot.proto.v1.TableChecksum;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
+import java.util.Collections;
 import java.util.List;
 import java.util.OptionalLong;
 
@@ -38,7 +39,7 @@ public record ChangeSet(
     DeferredKeys deferred,
     OptionalLong watermark) {
   public ChangeSet {
-    rows = List.copyOf(rows);
+    rows = Collections.unmodifiableList(rows); // those of a large transaction are on disk
     schema = List.copyOf(schema);
     checksums = List.copyOf(checksums);
   }
@@ -90,6 +91,31 @@ public record ChangeSet(
         base,
         other,
         schema,
+        capturedMillis,
+        unfinished,
+        checksums,
+        keys,
+        deferred,
+        watermark);
+  }
+
+  /** Whether both are parts of one capture, which names each key once. */
+  public boolean isCapturedWith(ChangeSet other) {
+    return base == other.base
+        && newest.equals(other.newest)
+        && capturedMillis == other.capturedMillis;
+  }
+
+  /** Stands for all parts from the first one up to this one, without their rows. */
+  public ChangeSet since(ChangeSet first) {
+    return new ChangeSet(
+        id,
+        maxSeq,
+        newest,
+        file,
+        base,
+        List.of(),
+        first.schema,
         capturedMillis,
         unfinished,
         checksums,

@@ -189,8 +189,9 @@ public record ProtocolRules(
     PARTS_SHARE_AN_ENTRY,
     /** So is the record of a first part that changes the schema. */
     SCHEMA_JOINS_ITS_PARTS,
-    /** After a schema change between two parts, the origin sends all of them again. */
-    SCHEMA_RESTARTS_PARTS,
+    /** The mirror decides about the parts, and the file follows them, as one change set. */
+    PARTS_ARE_DECIDED_AS_ONE,
+
     /** The origin captures again only when it has applied that entry. */
     CAPTURE_AFTER_PARTS,
     /** The oldest transactions of a backlog travel alone only if no later one has their keys. */

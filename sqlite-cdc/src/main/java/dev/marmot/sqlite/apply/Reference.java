@@ -108,9 +108,9 @@ public record Reference(ApplyTransaction tx, RowContext in, Declared key)
 
   /** The stored rows that have one of these references. */
   public List<RowImage> children(List<List<SqliteValue>> values) {
-    return tx.merging()
-        .scratch()
-        .list(childKeys("main", values).flatMap(child -> tx.row(child).stored().stream()));
+    List<RowImage> rows = tx.merging().scratch().rows();
+    childKeys("main", values).forEach(child -> tx.row(child).stored().ifPresent(rows::add));
+    return rows;
   }
 
   /** During an installation, the keys of the snapshot's rows that have one of them. */

@@ -6,28 +6,28 @@ import dev.marmot.sqlite.CapturedChanges;
 import dev.marmot.sqlite.LogRow;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
-import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.capture.CaptureTable.Changed;
+import dev.marmot.sqlite.capture.LaterParts.Captured;
 import dev.marmot.sqlite.capture.patch.BeforeImages;
 import dev.marmot.sqlite.capture.patch.LogView;
+import dev.marmot.sqlite.capture.patch.RowEdits;
 import dev.marmot.sqlite.file.bookkeeping.BookkeepingMemory;
 import dev.marmot.sqlite.file.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.file.bookkeeping.SchemaTracker;
 import dev.marmot.sqlite.file.bookkeeping.SetBackCheck;
 import dev.marmot.sqlite.file.bookkeeping.StoreOptions;
-import dev.marmot.sqlite.file.codec.Slicer;
 import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.db.Waiting;
 import dev.marmot.sqlite.file.ddl.state.UncertainTable;
 import dev.marmot.sqlite.file.document.WalRowids;
 import dev.marmot.sqlite.file.kept.KeptAway;
+import dev.marmot.sqlite.file.scratch.Scratch;
 import dev.marmot.sqlite.file.search.IndexCapture;
-import dev.marmot.sqlite.file.table.RowReader.StoredRow;
 import dev.marmot.sqlite.file.triggers.Hooks;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.InstantSource;
-import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -64,14 +64,15 @@ public final class CaptureSide implements AutoCloseable {
   private final HeldBack heldBack;
   private final PrimaryKeyState keys;
   private final BeforeImages beforeImages;
-  private final List<HeldBack.Entry> tooLarge = new ArrayList<>();
-  private final List<HeldBack.Entry> withdrawn = new ArrayList<>();
-  private final List<HeldBack.Entry> fits = new ArrayList<>();
+  private final LaterParts laterParts;
   private final Map<String, Long> keysWithNull = new ConcurrentHashMap<>();
   private final Map<String, Long> largeKeys = new ConcurrentHashMap<>();
 
   /** Whether the read found that this file lacks rows of other nodes that its position includes. */
   private boolean kept;
+
+  /** Whether it found more than one change set takes, and has to be repeated for all parts. */
+  private boolean large;
 
   private volatile long seqFloor;
   private volatile Optional<OversizedWrite> lastOversized = Optional.empty();
@@ -109,6 +110,7 @@ public final class CaptureSide implements AutoCloseable {
     this.heldBack = HeldBack.open(connection, options.clock());
     this.indexes = new IndexCapture(connection);
     this.wal = wal;
+    this.laterParts = new LaterParts(new Scratch(connection, options.historyBytes()));
     this.beforeImages = beforeImages;
     this.documents = new DocumentWatch(connection, tracker, wal, this::sendsDocuments);
     this.keys = new PrimaryKeyState(connection, tracker, () -> writesAlone.getAsBoolean());
@@ -212,37 +214,56 @@ public final class CaptureSide implements AutoCloseable {
 
   public Optional<CapturedChanges> capture(long afterSeq, CaptureLimits limits, ReplicaState state)
       throws SQLException {
-    Optional<CapturedChanges> captured = readConsistently(afterSeq, limits, state);
+    Optional<Captured> captured = laterParts.after(afterSeq);
+    if (captured.isEmpty()) {
+      captured = readConsistently(afterSeq, limits, state, false);
+      captured = large ? readAllParts(afterSeq, limits, state) : captured;
+    }
     if (captured.isPresent()) {
       // Before anything is sent: what the change set covers, it makes the applier forget.
-      heldBack.save(tooLarge, withdrawn, fits);
+      heldBack.save(captured.get().notes());
     }
-    return captured;
+    return captured.map(Captured::changes);
   }
 
-  private Optional<CapturedChanges> readConsistently(
-      long afterSeq, CaptureLimits limits, ReplicaState state) throws SQLException {
+  /** Returns the first part. The applier waits meanwhile, but without the write lock. */
+  private Optional<Captured> readAllParts(long afterSeq, CaptureLimits limits, ReplicaState state)
+      throws SQLException {
+    beforeImages.turn().lock();
+    try {
+      return readConsistently(afterSeq, limits, state, true);
+    } catch (SQLException | RuntimeException e) {
+      laterParts.close();
+      throw e;
+    } finally {
+      beforeImages.turn().unlock();
+    }
+  }
+
+  private Optional<Captured> readConsistently(
+      long afterSeq, CaptureLimits limits, ReplicaState state, boolean allParts)
+      throws SQLException {
+    large = false;
     beginLogged();
     try {
       long position = base.number(-1);
       if (!tracker.isKnown() || beforeImages.awaitsMirror(position)) {
         return Optional.empty();
       }
-      Optional<CapturedChanges> read =
-          read(
-              afterSeq,
-              tracker.known().isPresent() ? schema.begin(afterSeq, limits) : limits,
-              state,
-              position);
-      if (read.isEmpty()) {
-        return read;
-      }
-      view = LogView.of(view, connection, tracker.changeLog(), tracker.tables().schema());
-      return Optional.of(beforeImages.describe(view, afterSeq, read.get(), this::shadowed));
+      setBack.run(state, newestSeq.number(0), seqFloor);
+      CaptureLimits due = tracker.known().isPresent() ? schema.begin(afterSeq, limits) : limits;
+      LogTail tail = allParts ? readWholeTail(afterSeq, due) : readTail(afterSeq, due);
+      return tail.newest() == 0
+          ? Optional.empty()
+          : read(tail, due, new Moment(afterSeq, state, position, clock.millis(), allParts));
     } finally {
       endLogged();
     }
   }
+
+  /** What all parts of one capture share. */
+  private record Moment(
+      long afterSeq, ReplicaState state, long position, long millis, boolean allParts) {}
 
   private List<RowImage> shadowed(RowImage row, boolean inserted) throws SQLException {
     return keptAway.shadowed(
@@ -287,70 +308,60 @@ public final class CaptureSide implements AutoCloseable {
     end.update();
   }
 
-  private Optional<CapturedChanges> read(
-      long afterSeq, CaptureLimits limits, ReplicaState state, long position) throws SQLException {
-    setBack.run(state, newestSeq.number(0), seqFloor);
-    LogTail tail = readTail(afterSeq, limits);
-    if (tail.newest() == 0) {
+  private Optional<Captured> read(LogTail tail, CaptureLimits limits, Moment at)
+      throws SQLException {
+    boolean decidedAsOne = limits.joinsParts() && beforeImages.isActive() && !at.allParts();
+    large = decidedAsOne && !tail.fits();
+    if (large) {
       return Optional.empty();
     }
     seqFloor = Math.max(seqFloor, tail.newest());
     memory.seen(tail.newest());
     ownerships.begin();
-    boolean withRowids = keys.begin();
     kept = keptAway.any();
-    List<RowImage> rows = new ArrayList<>(tail.changed().size());
-    tooLarge.clear();
-    withdrawn.clear();
-    fits.clear();
-    boolean anyHeldBack = heldBack.any();
-    long bytes = 0;
-    long maxSeq = 0;
-    long cost = 0;
-    int most = tail.fits() ? limits.rows() : limits.part();
-    ChangedRows stored = new ChangedRows(List.copyOf(tail.changed().values()));
-    for (Map.Entry<RowKey, Changed> entry : tail.changed().entrySet()) {
-      Changed changed = entry.getValue();
-      long hash = changed.table().keyHash(entry.getKey());
-      boolean over = kept && keptAway.from(entry.getKey(), hash);
-      StoredRow row = stored.next();
-      long large = row == null ? 0 : row.tooLarge(); // its bytes
-      if (large > 0 && !changed.withdrawn()) {
-        tooLarge.add(heldBack(entry.getKey(), changed, large));
-        lastOversized =
-            Optional.of(
-                new OversizedWrite(changed.table().name(), changed.key(), large, changed.seq()));
-        maxSeq = changed.seq();
-        continue;
-      }
-      // Of a withdrawn row the order log shall say that nothing is there.
-      RowImage image =
-          changed.table().image(changed, large > 0 ? null : row, hash, over, withRowids);
-      bytes += Slicer.rawBytes(image);
-      if ((cost >= most || (bytes > limits.bytes() && !rows.isEmpty()))
-          && PartEnd.mayPrecede(image, changed, rows)) {
-        new PartEnd(tracker, keptAway, tail.changed(), maxSeq, kept).addTo(rows, tail.newest());
-        return Optional.of(changes(rows, afterSeq, maxSeq, state, position, false));
-      }
-      rows.add(image);
-      cost += tail.fits() ? 1 : changed.table().cost();
-      maxSeq = changed.seq();
-      if (large > 0) {
-        withdrawn.add(heldBack(entry.getKey(), changed, large));
-      } else if (anyHeldBack) {
-        fits.add(heldBack(entry.getKey(), changed, 0));
-      }
+
+    List<Changed> changed = laterParts.scratch().list(tail.changed().values().stream());
+    TailRows rows =
+        new TailRows(tail, changed, kept ? keptAway : null, keys.begin(), heldBack.any());
+    TailRows.Part part = rows.next(limits);
+    large = decidedAsOne && part.cut();
+    if (large) {
+      return Optional.empty();
     }
-    CapturedChanges changes =
-        changes(rows, afterSeq, tail.newest(), state, position, tail.complete());
-    return Optional.of(indexes.addTo(changes, tracker.known(), afterSeq));
+    if (part.cut() && !at.allParts()) {
+      new PartEnd(tracker, keptAway, tail.changed(), part.maxSeq(), kept)
+          .addTo(part.rows(), tail.newest());
+    }
+
+    view = LogView.of(view, connection, tracker.changeLog(), tracker.tables().schema());
+    CapturedChanges first = changes(tail, rows, part, at);
+    RowEdits edits =
+        beforeImages.edits(
+            view, at.afterSeq(), first, this::shadowed, laterParts.scratch(), at.allParts());
+    Captured captured = new Captured(beforeImages.describe(edits, first), part.notes());
+    while (part.cut() && at.allParts()) {
+      long afterSeq = part.maxSeq();
+      part = rows.next(limits);
+      laterParts.add(
+          afterSeq,
+          new Captured(beforeImages.describe(edits, changes(tail, rows, part, at)), part.notes()));
+    }
+    lastOversized = rows.lastOversized().or(() -> lastOversized);
+    return Optional.of(captured);
+  }
+
+  private LogTail readWholeTail(long afterSeq, CaptureLimits limits) throws SQLException {
+    CaptureLimits all = new CaptureLimits(Integer.MAX_VALUE, Long.MAX_VALUE).upTo(limits.maxSeq());
+    LogTail tail = new LogTail(tracker, all, keysWithNull, largeKeys, laterParts.scratch().map());
+    tail.read(afterSeq, all.rows());
+    return tail;
   }
 
   /**
    * Where tables merge, a short prefix is tried first, so that the key histories stay in memory.
    */
   private LogTail readTail(long afterSeq, CaptureLimits limits) throws SQLException {
-    LogTail tail = new LogTail(tracker, limits, keysWithNull, largeKeys);
+    LogTail tail = new LogTail(tracker, limits, keysWithNull, largeKeys, new LinkedHashMap<>());
     memory.commitEnds().forgetBefore(afterSeq);
     int all = limits.rows();
     for (int most :
@@ -374,41 +385,35 @@ public final class CaptureSide implements AutoCloseable {
     return !documents.isNeeded() && schema.isSettled() && uncertain.number(0) == 0;
   }
 
-  private static HeldBack.Entry heldBack(RowKey key, Changed changed, long bytes) {
-    return new HeldBack.Entry(changed.table().id(), key.canonical(), changed.seq(), bytes);
-  }
-
-  private CapturedChanges changes(
-      List<RowImage> rows,
-      long afterSeq,
-      long maxSeq,
-      ReplicaState state,
-      long position,
-      boolean complete)
+  private CapturedChanges changes(LogTail tail, TailRows rows, TailRows.Part part, Moment at)
       throws SQLException {
-    long newest = complete ? maxSeq : newestSeq.number(0);
+    boolean complete = !part.cut() && tail.complete();
+    long newest = complete ? part.maxSeq() : newestSeq.number(0);
     boolean unfinished = !complete || uncertain.number(0) != 0;
-    boolean exact = !unfinished && !kept && tooLarge.isEmpty() && heldBack.count() == 0;
-    return new CapturedChanges(
-        rows,
-        maxSeq,
-        new LogRow(newest, (int) mark.bind(1, newest).number(0)),
-        position,
-        state.schemaVersion(),
-        state.file(),
-        complete,
-        schema.changes(),
-        clock.millis(),
-        unfinished && !kept,
-        complete ? schema.checksums(tracker.known().filter(known -> exact)) : List.of(),
-        keys.with(rows, afterSeq, maxSeq, complete),
-        kept ? keptAway.deferred() : DeferredKeys.getDefaultInstance());
+    boolean exact = !unfinished && !kept && rows.lastOversized().isEmpty() && heldBack.count() == 0;
+    CapturedChanges changes =
+        new CapturedChanges(
+            part.rows(),
+            part.maxSeq(),
+            new LogRow(newest, (int) mark.bind(1, newest).number(0)),
+            at.position(),
+            at.state().schemaVersion(),
+            at.state().file(),
+            complete,
+            schema.changes(),
+            at.millis(),
+            unfinished && !kept,
+            complete ? schema.checksums(tracker.known().filter(known -> exact)) : List.of(),
+            keys.with(part.rows(), at.afterSeq(), part.maxSeq(), complete),
+            kept ? keptAway.deferred() : DeferredKeys.getDefaultInstance());
+    return indexes.addTo(changes, tracker.known(), at.afterSeq());
   }
 
   @Override
   public void close() throws SQLException {
     try (connection;
-        wal) {
+        wal;
+        laterParts) {
       heldBack.close();
     }
   }

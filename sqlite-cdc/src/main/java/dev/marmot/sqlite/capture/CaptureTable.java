@@ -8,6 +8,7 @@ import dev.marmot.sqlite.TableShape;
 import dev.marmot.sqlite.file.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.document.DocumentHashes;
+import dev.marmot.sqlite.file.scratch.Scratch;
 import dev.marmot.sqlite.file.table.RowReader;
 import dev.marmot.sqlite.file.table.RowReader.StoredRow;
 import dev.marmot.sqlite.schema.CanonicalKey;
@@ -19,7 +20,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** What the capture does with one table. Confined to the origin thread. */
-final class CaptureTable implements AutoCloseable {
+final class CaptureTable implements AutoCloseable, Scratch.Shared {
   private final TableSchema schema;
   private final TableShape shape;
   private final CanonicalKey keys;
@@ -152,6 +153,7 @@ final class CaptureTable implements AutoCloseable {
   record Changed(
       CaptureTable table,
       List<SqliteValue> key,
+      RowKey rowKey,
       long first,
       long seq,
       boolean inserted,

@@ -22,7 +22,6 @@ final class ChangedRows {
 
   private final List<Changed> keys;
   private final @Nullable StoredRow[] ahead;
-  private int next;
 
   // Keys from the first up to before the end are read ahead.
   private int first;
@@ -36,16 +35,16 @@ final class ChangedRows {
     this.ahead = new StoredRow[Math.min(keys.size(), MOST_JOINED)];
   }
 
-  /** The row under the next key, or null. */
-  @Nullable StoredRow next() throws SQLException {
-    if (next == end) {
+  /** The row under a key, or null. The index is that of the last call, or the next one. */
+  @Nullable StoredRow at(int index) throws SQLException {
+    if (index == end) {
       read();
     }
-    return ahead[next++ - first];
+    return ahead[index - first];
   }
 
   private void read() throws SQLException {
-    first = next;
+    first = end;
     Changed begin = keys.get(first);
     int count = 1;
     while (count < MOST_JOINED && first + count < keys.size() && follows(begin, count)) {

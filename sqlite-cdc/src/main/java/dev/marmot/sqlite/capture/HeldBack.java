@@ -141,13 +141,20 @@ public final class HeldBack implements AutoCloseable {
   }
 
   /**
-   * Notes what is too large, and forgets what is not any more. Outside a transaction.
+   * What a capture has found out.
    *
    * @param withdrawn rows that are about to be sent as gone. They are logged again, so that what
    *     was captured does not cover them: their keys stay pending
    */
-  void save(List<Entry> tooLarge, List<Entry> withdrawn, List<Entry> fits) throws SQLException {
-    if (tooLarge.isEmpty() && withdrawn.isEmpty() && fits.isEmpty()) {
+  record Notes(List<Entry> tooLarge, List<Entry> withdrawn, List<Entry> fits) {
+    Notes() {
+      this(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
+    }
+  }
+
+  /** Notes what is too large, and forgets what is not any more. Outside a transaction. */
+  void save(Notes notes) throws SQLException {
+    if (notes.tooLarge().isEmpty() && notes.withdrawn().isEmpty() && notes.fits().isEmpty()) {
       return;
     }
     count =
@@ -155,13 +162,13 @@ public final class HeldBack implements AutoCloseable {
             connection,
             "note rows that are too large",
             () -> {
-              for (Entry entry : tooLarge) {
+              for (Entry entry : notes.tooLarge()) {
                 add(add, entry, clock);
               }
-              for (Entry entry : withdrawn) {
+              for (Entry entry : notes.withdrawn()) {
                 add(add, entry.at(ChangeLog.copy(connection, entry.seq())), clock);
               }
-              for (Entry entry : fits) {
+              for (Entry entry : notes.fits()) {
                 remove.bind(1, entry.table()).bind(2, entry.key()).update();
               }
               return (int) size.number(0);

@@ -8,7 +8,6 @@ import dev.marmot.sqlite.file.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.file.bookkeeping.SchemaTracker;
 import dev.marmot.sqlite.file.db.Query;
 import java.sql.SQLException;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
@@ -26,19 +25,25 @@ final class LogTail {
   private final CaptureLimits limits;
   private final Map<String, Long> keysWithNull;
   private final Map<String, Long> largeKeys;
-  private final Map<RowKey, Changed> changed = new LinkedHashMap<>();
+  private final Map<RowKey, Changed> changed;
   private long keyBytes;
   private long newest;
   private int mostKeys;
   private boolean fits;
   private boolean complete;
 
-  /** The maps count, by table, the changes that cannot be sent. */
+  /**
+   * The first two maps count, by table, the changes that cannot be sent.
+   *
+   * @param changed empty, and keeps the order of insertion
+   */
   LogTail(
       SchemaTracker<CaptureTable> tracker,
       CaptureLimits limits,
       Map<String, Long> keysWithNull,
-      Map<String, Long> largeKeys) {
+      Map<String, Long> largeKeys,
+      Map<RowKey, Changed> changed) {
+    this.changed = changed;
     this.tracker = tracker;
     this.limits = limits;
     this.keysWithNull = keysWithNull;
@@ -159,7 +164,8 @@ final class LogTail {
         ChangeLog.Cause begun = before == null ? cause : before.begun();
         long first = before == null ? seq : before.first();
         changed.put(
-            rowKey, new Changed(table, key, first, seq, inserted, resent, withdrawn, begun));
+            rowKey,
+            new Changed(table, key, rowKey, first, seq, inserted, resent, withdrawn, begun));
       }
     }
     newest = seq;

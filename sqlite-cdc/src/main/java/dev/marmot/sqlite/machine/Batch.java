@@ -91,7 +91,7 @@ final class Batch {
         fire(fire, entry.index(), slot++);
         news.add(observer -> observer.fired(fire.fence(), entry.index()));
       } else if (action instanceof Action.ApplyParts parts) {
-        large.apply(parts, entry.index(), tx, rowRules, writers, this::note);
+        large.apply(parts, entry.index(), this::note);
       } else if (action instanceof Action.Apply apply) {
         Placed placed = rowRules.apply(apply.changes(), entry.index(), slot++);
         note(apply.changes());

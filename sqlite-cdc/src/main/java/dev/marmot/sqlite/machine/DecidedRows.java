@@ -156,10 +156,13 @@ final class DecidedRows {
 
   /** The change sets at one position share an entry for each row and reason. */
   private void log(Conflict entry) {
-    boolean mayBeForgotten = entry.losingOrigin() == 0 && entry.reason() != Reason.ORPHANED;
-    if (mayBeForgotten && entry.lostColumns().isEmpty()) {
-      tx.conflict(entry);
-    } else if (entry.reason() == Reason.OVERWRITTEN || entry.reason() == Reason.EQUAL) {
+    boolean forgotten =
+        entry.losingOrigin() == 0
+            && entry.reason() != Reason.ORPHANED
+            && entry.lostColumns().isEmpty();
+    boolean overwritten =
+        entry.reason() == Reason.OVERWRITTEN && entry.losingOrigin() != applying.changes().origin();
+    if (forgotten || overwritten || entry.reason() == Reason.EQUAL) {
       tx.conflict(entry);
     } else {
       target().replaceConflict(entry);
@@ -194,19 +197,10 @@ final class DecidedRows {
     return sent.edit().kind() == Edit.Kind.INSERT && ordered.edit().kind() == Edit.Kind.WHOLE;
   }
 
-  /** These, the ordered rows under its own keys, and those that a constraint has changed. */
-  List<RowImage> ordered(List<RowImage> others) {
-    if (!decision.changesRows()) {
-      return joined(others, rows);
-    }
-    List<RowImage> decided = joined(joined(decision.merged(), decision.kept()), decision.derived());
-    Set<Long> without = keys(decided);
-    return joined(
-        joined(others, decided),
-        scratch.list(rows.stream().filter(it -> !without.contains(it.keyHash()))));
-  }
-
   private List<RowImage> joined(List<RowImage> first, List<RowImage> second) {
+    if (second.isEmpty()) {
+      return first;
+    }
     return first.isEmpty() ? second : scratch.list(Stream.concat(first.stream(), second.stream()));
   }
 

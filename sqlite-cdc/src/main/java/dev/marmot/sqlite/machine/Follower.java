@@ -367,7 +367,7 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
   }
 
   private List<RowImage> deferred() {
-    List<RowImage> ordered = scratch().list();
+    List<RowImage> ordered = scratch().rows();
     for (RowImage key : target().deferrals().keys()) {
       ReplicaRow row = tx.row(key);
       row.hidden().ifPresentOrElse(ordered::add, () -> target().deferrals().remove(row));

@@ -202,7 +202,12 @@ public final class PlanWriter {
       RowRules rowRules = new RowRules(tx, writers, self, store.state().file(), rules);
       LargeApply large =
           new LargeApply(
-              migrations, observer, part -> echoes.acceptsPart(part, writers), read, rules);
+              tx,
+              rowRules,
+              writers,
+              rules,
+              new LargeApply.Context(
+                  migrations, observer, part -> echoes.acceptsPart(part, writers), read));
       Batch batch = new Batch(tx, rowRules, writers, large);
       batch.echoes(step.echoes(), keepsAside);
       if (!step.allowsUnsent() && tx.hasUnsent() && !cancelIfOnlyRowids(tx)) {

@@ -11,10 +11,10 @@ import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.WriterEntry;
 import dev.marmot.sqlite.apply.ApplyTransaction;
 import dev.marmot.sqlite.apply.ReplicaRow;
+import dev.marmot.sqlite.file.scratch.Scratch;
 import dev.marmot.sqlite.mirror.Applying;
 import dev.marmot.sqlite.mirror.RowStates;
 import dev.marmot.sqlite.mirror.WriterWindow;
-import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -126,7 +126,9 @@ public final class RowRules {
       return rows;
     }
     WriterWindow window = recent.seenBy(changes);
-    return rows.stream().filter(row -> !isBareTombstone(row) || !isDeleted(window, row)).toList();
+    return tx.merging()
+        .scratch()
+        .list(rows.stream().filter(row -> !isBareTombstone(row) || !isDeleted(window, row)));
   }
 
   static boolean isBareTombstone(RowImage row) {
@@ -145,6 +147,13 @@ public final class RowRules {
    */
   @CanIgnoreReturnValue
   public Placed apply(ChangeSet captured, long position, int slot) {
+    Placed placed = place(captured, position);
+    applyPlaced(placed.changes(), position, slot);
+    return placed;
+  }
+
+  /** Gives its rows the keys under which they belong, and moves those that are in their way. */
+  Placed place(ChangeSet captured, long position) {
     WriterWindow window = recent.seenBy(captured);
     boolean own = isOwn(captured);
     covered = own ? captured.maxSeq() : covered;
@@ -156,15 +165,25 @@ public final class RowRules {
         new RowidRules(tx, window, rules, inserted).place(resends.withoutStale(captured, own));
     inserted.add(captured);
     new MoveRules(tx, window, rules).apply(placed.moved(), captured, own, position);
-    ChangeSet changes = placed.changes();
-    Applying applying = new Applying(changes, own, position);
     if (!placed.evicted().isEmpty()) {
-      new Evictions(tx, window, rules, applying, covered).apply(placed.evicted());
+      new Evictions(tx, window, rules, new Applying(placed.changes(), own, position), covered)
+          .apply(placed.evicted());
     }
+    return placed;
+  }
+
+  /** Writes the rows of one or several change sets that were {@linkplain #place placed}. */
+  void applyPlaced(ChangeSet changes, long position, int slot) {
+    WriterWindow window = recent.seenBy(changes);
+    boolean own = isOwn(changes);
+    Applying applying = new Applying(changes, own, position);
+    Resends resends = new Resends(tx, window, self, covered);
+    Scratch scratch = tx.merging().scratch();
+
     if (!own) {
       tx.expect(changes.rows());
     }
-    List<RowImage> undecided = new ArrayList<>();
+    List<RowImage> undecided = scratch.list();
     DecidedRows decided = new DecidedRows(tx, window, applying);
     for (RowImage row : changes.rows()) {
       noteKey(row, applying);
@@ -180,7 +199,9 @@ public final class RowRules {
     List<RowImage> effective = decided.effective(undecided);
     RowStates states = new RowStates(tx, window, rules, applying);
     resends.logRepaired(effective, states);
-    new Follower(tx, window, self).take(undecided, states, resends);
+    scratch
+        .pages(undecided)
+        .forEach(page -> new Follower(tx, window, self).take(page, states, resends));
     addWriters(changes, effective, position, slot);
     decided.writers(slot).forEach(this::addWriter);
 
@@ -192,7 +213,7 @@ public final class RowRules {
     }
     tx.forEachWaiting(changes.origin(), kept::retry);
     applied += changes.rows().size();
-    return new Placed(changes.with(decided.ordered(undecided)), placed.moved(), placed.evicted());
+    scratch.close();
   }
 
   private void noteKey(RowImage image, Applying applying) {

@@ -21,7 +21,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongFunction;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -192,12 +191,17 @@ public final class RowHistory {
         .computeIfAbsent(
             List.of(row.table(), columns),
             _ ->
-                changes.rows().stream()
-                    .filter(it -> it.table().equals(row.table()) && it.edit().equals(Edit.DELETE))
-                    .flatMap(it -> departure(it).stream())
-                    .filter(it -> it.kind() == RowEvent.Kind.CHANGED && it.after().tombstone())
-                    .map(it -> columns.stream().map(it.before().values()::get).toList())
-                    .collect(Collectors.toSet()))
+                tx.merging()
+                    .scratch()
+                    .set(
+                        changes.rows().stream()
+                            .filter(
+                                it ->
+                                    it.table().equals(row.table()) && it.edit().equals(Edit.DELETE))
+                            .flatMap(it -> departure(it).stream())
+                            .filter(
+                                it -> it.kind() == RowEvent.Kind.CHANGED && it.after().tombstone())
+                            .map(it -> columns.stream().map(it.before().values()::get).toList())))
         .contains(columns.stream().map(row.values()::get).toList());
   }
 
@@ -357,29 +361,30 @@ public final class RowHistory {
    */
   void add(Draft draft, Stream<RowImage> replaced) {
     Fit fit = draft.fit();
-    List<Runnable> arrive = new ArrayList<>();
+    List<Arrival> arrivals = tx.merging().scratch().list();
     for (Change change : fit.changes()) {
       RowImage former = change.former();
       RowImage row = change.row();
       Optional<RowEvent> delete = draft.departure(change).filter(it -> !row.tombstone());
       if (delete.isPresent()) {
-        RowImage grave = grave(last(delete.get()));
-        arrive.add(() -> addChange(change, grave, row));
+        arrivals.add(new Arrival(change, grave(last(delete.get()))));
       } else if (Change.moves(former, row) && fit.formerly(row).isPresent()) {
         addChange(change, former, transit(former));
-        arrive.add(() -> addChange(change, transit(former), row));
+        arrivals.add(new Arrival(change, transit(former)));
       } else if (row.tombstone() && !change.isDerived() && mayReturn(former)) {
         log.addDelete(event(changes.file(), RowEvent.Kind.CHANGED, former, row), former.content());
       } else if (matters(former, row)) {
         addChange(change, former, row);
       }
     }
-    arrive.forEach(Runnable::run);
+    arrivals.forEach(it -> addChange(it.change(), it.from(), it.change().row()));
     replaced
         .filter(key -> departure(key).isPresent())
         .forEach(key -> add(changes.file(), RowEvent.Kind.CHANGED, key, key));
     fit.changes().forEach(it -> addCorrection(it, draft));
   }
+
+  private record Arrival(Change change, RowImage from) {}
 
   /** Whether a concurrent child can undo the delete of this row. */
   private boolean mayReturn(RowImage row) {

@@ -15,7 +15,7 @@ final class Versions implements Scratch.Shared {
   private final Map<Long, List<RowImage>> later;
 
   Versions(Scratch scratch) {
-    former = scratch.list();
+    former = scratch.rows();
     wanted = scratch.list();
     later = scratch.map();
   }

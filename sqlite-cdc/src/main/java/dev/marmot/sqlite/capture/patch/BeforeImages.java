@@ -6,6 +6,7 @@ import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.file.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.file.db.Waiting;
+import dev.marmot.sqlite.file.scratch.Scratch;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +29,9 @@ public final class BeforeImages implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(BeforeImages.class);
 
   private static final long WRITERS_MATTER_NANOS = TimeUnit.MINUTES.toNanos(10);
+
+  /** A split transaction's rows are followed through so many later rows of the change log. */
+  private static final int MOVES_AHEAD = 100_000;
 
   private final ReentrantLock lock = new ReentrantLock();
   private final ReentrantLock turn = new ReentrantLock(true);
@@ -167,22 +171,42 @@ public final class BeforeImages implements AutoCloseable {
   }
 
   /**
-   * Says of each captured row what was done to it. Call under the lock, in the capture's
-   * transaction.
+   * Begins to describe a capture. Call under the lock, in its transaction.
+   *
+   * @param allParts whether further parts of this capture follow the first, up to the end of the
+   *     log
    */
-  public CapturedChanges describe(
-      LogView view, long afterSeq, CapturedChanges captured, RowEdits.Shadowed shadowed)
+  public RowEdits edits(
+      LogView view,
+      long afterSeq,
+      CapturedChanges first,
+      RowEdits.Shadowed shadowed,
+      Scratch scratch,
+      boolean allParts)
       throws SQLException {
-    scan(view, captured.newest().seq());
+    scan(view, first.newest().seq());
     versions.capturesAfter(view, afterSeq);
-    versions.capturedUpTo(captured.maxSeq(), captured.newest().seq());
+    KeyMoves moves =
+        new KeyMoves(
+            versions, afterSeq, allParts ? Long.MAX_VALUE : first.maxSeq() + MOVES_AHEAD, scratch);
+    return new RowEdits(
+        this,
+        versions,
+        shadowed,
+        first,
+        new RowEdits.Tail(view, afterSeq, moves, allParts && versions.hasMovesAfter(afterSeq)));
+  }
+
+  /** Says of each row of a part what was done to it. */
+  public CapturedChanges describe(RowEdits edits, CapturedChanges part) throws SQLException {
+    versions.capturedUpTo(part.maxSeq(), part.newest().seq());
     if (!active) {
-      return captured;
+      return part;
     }
-    RowEdits edits = new RowEdits(this, versions, shadowed, captured);
-    List<RowImage> rows = edits.describe(view, afterSeq, captured.rows());
-    fallbacks.addAndGet(edits.fallbacks());
-    return captured.withRows(rows);
+    int before = edits.fallbacks();
+    List<RowImage> rows = edits.describe(part.rows());
+    fallbacks.addAndGet(edits.fallbacks() - before);
+    return part.withRows(rows);
   }
 
   /**

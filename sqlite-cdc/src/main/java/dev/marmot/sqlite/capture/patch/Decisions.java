@@ -94,7 +94,7 @@ public final class Decisions {
               Part part = Part.valueOf(row.text(0));
               List<RowImage> images = ChangeSetCodec.decode(row.bytes(1));
               if (row.text(2).isEmpty()) {
-                rows.computeIfAbsent(part, _ -> scratch.list()).addAll(images);
+                rows.computeIfAbsent(part, _ -> scratch.rows()).addAll(images);
               } else {
                 entries
                     .computeIfAbsent(part, _ -> scratch.list())

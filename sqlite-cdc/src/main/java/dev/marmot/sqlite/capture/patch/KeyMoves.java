@@ -7,11 +7,11 @@ import dev.marmot.sqlite.file.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.file.bookkeeping.ChangeLog.Effect;
 import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.kept.KeptAway;
+import dev.marmot.sqlite.file.scratch.Scratch;
 import dev.marmot.sqlite.file.table.RowReader;
 import dev.marmot.sqlite.schema.CanonicalKey;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.SQLException;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -23,18 +23,17 @@ import org.jspecify.annotations.Nullable;
  * BeforeImages}.
  */
 final class KeyMoves {
-  /** Limits the heap that a backlog takes. The log is not read beyond so many keys. */
-  private static final int MAX_KEYS = 100_000;
 
   private final PendingVersions versions;
   private final long after;
+  private final long upTo;
   private long read;
 
   /** By key hash. A key that is missing has what it had at the beginning. */
-  private final Map<Long, Place> places = new HashMap<>();
+  private final Map<Long, Place> places;
 
   /** By the hash of the key that it has left, the present key of a row; empty if it is deleted. */
-  private final Map<Long, List<SqliteValue>> newKeys = new HashMap<>();
+  private final Map<Long, List<SqliteValue>> newKeys;
 
   /** The key of the last change log row, if that may be the new key of an update. */
   private @Nullable KeyHistory updated;
@@ -49,8 +48,12 @@ final class KeyMoves {
 
   /**
    * @param after newest change log row of the change sets so far
+   * @param upTo the log is not read beyond this row
    */
-  KeyMoves(PendingVersions versions, long after) {
+  KeyMoves(PendingVersions versions, long after, long upTo, Scratch scratch) {
+    this.upTo = upTo;
+    this.places = scratch.map();
+    this.newKeys = scratch.map();
     this.versions = versions;
     this.after = after;
     this.read = after;
@@ -76,7 +79,7 @@ final class KeyMoves {
 
   /** Reads as far as the histories have. */
   KeyMoves read(LogView view, PendingVersions.EarlierRow earlier) throws SQLException {
-    if (read < versions.scanned() && places.size() < MAX_KEYS) {
+    if (read < Math.min(versions.scanned(), upTo)) {
       try (KeptAway kept = new KeptAway(view.connection())) {
         view.log().tailWithCauses(read, new Reading(view, kept, earlier));
       }
@@ -111,7 +114,7 @@ final class KeyMoves {
       if (history != null && history.isUnsent(seq, after)) {
         note(history, cause, view.log().effect(row, cause), previous);
       }
-      return seq < versions.scanned() && places.size() < MAX_KEYS;
+      return seq < Math.min(versions.scanned(), upTo);
     }
 
     private void note(

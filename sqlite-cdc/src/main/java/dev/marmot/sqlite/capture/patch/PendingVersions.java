@@ -4,6 +4,7 @@ import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.file.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.file.db.SqliteReplicationException;
+import dev.marmot.sqlite.file.scratch.Scratch;
 import dev.marmot.sqlite.file.table.RowReader;
 import dev.marmot.sqlite.file.triggers.Hooks;
 import java.sql.SQLException;
@@ -29,6 +30,7 @@ final class PendingVersions {
   private final Map<TrackedTable.Signature, TrackedTable> declarations = new HashMap<>();
 
   private final KeyHistories keys;
+  private final long maxBytes;
   private long scanned;
   private long applied;
 
@@ -49,6 +51,11 @@ final class PendingVersions {
   /** For the applier's questions; null after any change that it cannot read from the log. */
   private @Nullable KeyMoves moves;
 
+  private @Nullable Scratch movesScratch;
+
+  /** The newest change log row by which a row has left its key. */
+  private long moved;
+
   /** The increments in the change log row that was read last. */
   private Increments.@Nullable Update increments;
 
@@ -68,6 +75,7 @@ final class PendingVersions {
 
   PendingVersions(long applied, long newest, long maxBytes, Supplier<MirrorLink> mirror) {
     this.keys = new KeyHistories(maxBytes);
+    this.maxBytes = maxBytes;
     this.mirror = mirror;
     this.applied = applied;
     this.scanned = applied;
@@ -104,7 +112,7 @@ final class PendingVersions {
 
   /** Forgets all; the next scan begins at the oldest pending row of the log. */
   void restart() {
-    moves = null;
+    forgetMoves();
     scanned = applied;
     try {
       keys.close();
@@ -134,7 +142,7 @@ final class PendingVersions {
 
   /** A history that cannot follow is forgotten; the next scan finds what the log says of it. */
   void follow(List<RenumberedRow> rows) throws SQLException {
-    moves = null;
+    forgetMoves();
     for (RenumberedRow row : rows) {
       KeyHistory history = keys.get(row.from());
       boolean taken = row.from() != row.to() && keys.get(row.to()) != null;
@@ -196,6 +204,18 @@ final class PendingVersions {
       history.added(added != null && added.seq() == write.seq() ? added : null);
     }
     keys.logged(history);
+    moved = history.wasLeftAfter(moved) ? write.seq() : moved;
+  }
+
+  boolean hasMovesAfter(long seq) {
+    return moved > seq;
+  }
+
+  private void forgetMoves() {
+    moves = null;
+    if (movesScratch != null) {
+      movesScratch.close();
+    }
   }
 
   private KeyHistory begin(RowImage key, Write write, boolean counts) {
@@ -224,7 +244,9 @@ final class PendingVersions {
       return key;
     }
     if (moves == null || !moves.beginsAfter(applied)) {
-      moves = new KeyMoves(this, applied);
+      forgetMoves();
+      movesScratch = new Scratch(view.connection(), maxBytes);
+      moves = new KeyMoves(this, applied, Long.MAX_VALUE, movesScratch);
     }
     key = moves.read(view, earlier).newKey(left.keyHash()).orElse(List.of());
     return key.isEmpty() && moves.isReused(left.keyHash()) ? left.key().key() : key;
@@ -343,13 +365,13 @@ final class PendingVersions {
   }
 
   void forget(long keyHash) throws SQLException {
-    moves = null;
+    forgetMoves();
     change(keyHash, KeyHistory::forget);
   }
 
   /** The key's next write begins a new history, unless it was logged again after this row. */
   void cancelled(long keyHash, long seq) throws SQLException {
-    moves = null;
+    forgetMoves();
     KeyHistory history = keys.get(keyHash);
     if (history != null && history.newest() == seq) {
       keys.remove(keyHash);

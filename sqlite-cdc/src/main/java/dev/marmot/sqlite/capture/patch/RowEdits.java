@@ -35,6 +35,7 @@ public final class RowEdits {
   private final Shadowed shadowed;
   private final PendingVersions.Base base;
   private final DeferredKeys deferred;
+  private final Tail tail;
   private int fallbacks;
 
   /** Reads what the file keeps under a pending key that another node has written. */
@@ -45,8 +46,21 @@ public final class RowEdits {
     List<RowImage> under(RowImage row, boolean inserted) throws SQLException;
   }
 
+  /**
+   * The part of the change log that the capture reads.
+   *
+   * @param afterSeq newest change log row of the change sets before
+   * @param rekeyed whether rows of any part have changed their keys; false if it has only one
+   */
+  record Tail(LogView view, long afterSeq, KeyMoves moves, boolean rekeyed) {}
+
   RowEdits(
-      BeforeImages images, PendingVersions versions, Shadowed shadowed, CapturedChanges captured) {
+      BeforeImages images,
+      PendingVersions versions,
+      Shadowed shadowed,
+      CapturedChanges captured,
+      Tail tail) {
+    this.tail = tail;
     this.deferred = captured.deferred();
 
     this.versions = versions;
@@ -60,13 +74,12 @@ public final class RowEdits {
     return fallbacks;
   }
 
-  /**
-   * @param afterSeq newest change log row of the change sets before
-   */
-  List<RowImage> describe(LogView view, long afterSeq, List<RowImage> rows) throws SQLException {
+  List<RowImage> describe(List<RowImage> rows) throws SQLException {
+    LogView view = tail.view();
+    long afterSeq = tail.afterSeq();
     List<RowImage> described = new ArrayList<>(rows.size());
     List<@Nullable KeyHistory> histories = new ArrayList<>(rows.size());
-    boolean rekeyed = false;
+    boolean rekeyed = tail.rekeyed();
     for (RowImage row : rows) {
       TrackedTable table = versions.table(view, view.number(row.table()));
       KeyHistory history = table == null ? null : versions.get(table, row.keyHash());
@@ -97,7 +110,7 @@ public final class RowEdits {
               : edited);
     }
     if (rekeyed) {
-      KeyMoves moves = new KeyMoves(versions, afterSeq).read(view, this::earlier);
+      KeyMoves moves = tail.moves().read(view, this::earlier);
       described.replaceAll(row -> withNewKey(row, moves));
     }
     List<RowImage> sent = new ArrayList<>(rows.size());

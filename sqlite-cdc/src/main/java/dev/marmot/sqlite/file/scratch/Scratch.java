@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Scratch implements AutoCloseable {
   /** About what an element takes on the heap, and what a row takes beside its values. */
-  private static final int ELEMENT_BYTES = 32;
+  static final int ELEMENT_BYTES = 64;
 
   private static final int ROW_BYTES = 200;
 
@@ -42,7 +42,12 @@ public final class Scratch implements AutoCloseable {
 
   /** It can only grow at its end. An iteration also visits what is added meanwhile. */
   public <V> List<V> list() {
-    return new ScratchList<>(this);
+    return new ScratchList<>(this, _ -> ELEMENT_BYTES);
+  }
+
+  /** The same for rows that are on the heap only because it holds them. */
+  public List<RowImage> rows() {
+    return new ScratchList<>(this, row -> ROW_BYTES + Slicer.rawBytes(row));
   }
 
   /** The same with these elements. */
@@ -80,8 +85,8 @@ public final class Scratch implements AutoCloseable {
   }
 
   /** Counts a new element. Null while there is room for it on the heap. */
-  @Nullable ScratchValues admit(@Nullable Object element) {
-    held += element instanceof RowImage row ? ROW_BYTES + Slicer.rawBytes(row) : ELEMENT_BYTES;
+  @Nullable ScratchValues admit(long bytes) {
+    held += bytes;
     if (held > heapBytes && disk == null) {
       disk = new ScratchValues(new ScratchFile(directory()));
     }

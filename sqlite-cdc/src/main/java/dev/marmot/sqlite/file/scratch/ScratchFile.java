@@ -8,6 +8,7 @@ import dev.marmot.sqlite.file.db.SqliteReplicationException;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.LongBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -49,14 +50,19 @@ final class ScratchFile implements AutoCloseable {
 
   /** A view that begins at an address. */
   ByteBuffer from(long address) {
-    return regions.get((int) (address >>> Integer.SIZE)).duplicate().position((int) address);
+    return regions
+        .get((int) (address >>> Integer.SIZE))
+        .duplicate()
+        .position((int) address)
+        .order(ByteOrder.nativeOrder());
   }
 
   /** So many zeros. */
   LongBuffer longs(int count) {
     int bytes = Math.multiplyExact(count, Long.BYTES);
     ByteBuffer region = regionFor(bytes);
-    LongBuffer longs = region.slice(region.position(), bytes).asLongBuffer();
+    LongBuffer longs =
+        region.slice(region.position(), bytes).order(ByteOrder.nativeOrder()).asLongBuffer();
     region.position(region.position() + bytes);
     return longs;
   }

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.RandomAccess;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** A list of {@link Scratch}. */
@@ -14,6 +15,7 @@ final class ScratchList<V> extends AbstractList<V> implements RandomAccess {
   private static final LongBuffer NONE = LongBuffer.allocate(0);
 
   private final Scratch scratch;
+  private final ToLongFunction<V> bytes;
 
   /** Empty once the elements are on disk. */
   private List<V> heap = new ArrayList<>();
@@ -22,7 +24,8 @@ final class ScratchList<V> extends AbstractList<V> implements RandomAccess {
   private LongBuffer addresses = NONE;
   private int stored;
 
-  ScratchList(Scratch scratch) {
+  ScratchList(Scratch scratch, ToLongFunction<V> bytes) {
+    this.bytes = bytes;
     this.scratch = scratch;
   }
 
@@ -52,7 +55,7 @@ final class ScratchList<V> extends AbstractList<V> implements RandomAccess {
 
   @Override
   public boolean add(V element) {
-    ScratchValues values = disk == null ? scratch.admit(element) : disk;
+    ScratchValues values = disk == null ? scratch.admit(bytes.applyAsLong(element)) : disk;
     if (values == null) {
       return heap.add(element);
     }

@@ -51,7 +51,7 @@ final class ScratchMap<K, V> extends AbstractMap<K, V> {
       return disk.put(key, value);
     }
     V former = heap.put(key, value);
-    ScratchValues values = former == null ? scratch.admit(value) : null;
+    ScratchValues values = former == null ? scratch.admit(Scratch.ELEMENT_BYTES) : null;
     if (values != null) {
       disk = new OnDisk(values);
       heap.forEach(disk::put);

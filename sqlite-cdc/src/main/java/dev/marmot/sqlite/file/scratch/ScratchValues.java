@@ -6,6 +6,7 @@ import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.TableShape;
 import dev.marmot.sqlite.file.codec.Slicer;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
@@ -46,7 +47,7 @@ final class ScratchValues {
   private long recentBytes;
 
   /** The values that are being written, each behind the one that holds it. */
-  private ByteBuffer out = ByteBuffer.allocate(1 << 10);
+  private ByteBuffer out = ByteBuffer.allocate(1 << 10).order(ByteOrder.nativeOrder());
 
   ScratchValues(ScratchFile file) {
     this.file = file;
@@ -112,7 +113,10 @@ final class ScratchValues {
 
   private ByteBuffer tag(byte tag, int following) {
     if (out.remaining() <= following) {
-      out = ByteBuffer.allocate(2 * out.position() + 1 + following).put(out.flip());
+      out =
+          ByteBuffer.allocate(2 * out.position() + 1 + following)
+              .order(out.order())
+              .put(out.flip());
     }
     return out.put(tag);
   }

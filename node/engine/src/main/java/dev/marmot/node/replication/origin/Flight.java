@@ -64,10 +64,6 @@ final class Flight {
     }
   }
 
-  boolean hasFence() {
-    return sets.stream().anyMatch(f -> f.record().hasFence());
-  }
-
   /** Rows of the large transaction that is on its way; 0 if there is none. */
   long partRows() {
     return parts.stream().mapToLong(InFlight::rows).sum();

@@ -51,9 +51,6 @@ import org.slf4j.LoggerFactory;
 public final class Origin {
   private static final Logger log = LoggerFactory.getLogger(Origin.class);
 
-  /** Constant migrations must not keep a large transaction from ever being sent. */
-  private static final int MOST_RESTARTS = 3;
-
   private final int self;
   private final ChangeSource store;
   private final Supplier<ReplicaState> decided;
@@ -83,9 +80,6 @@ public final class Origin {
   private boolean withholds;
   private boolean continuing;
   private boolean sentSchemaChange;
-
-  /** How often the present large transaction was begun again. */
-  private int restarts;
 
   /** Whether the last look at the file has left nothing to capture. */
   private boolean drained;
@@ -266,9 +260,9 @@ public final class Origin {
     if (captured.isEmpty()) {
       return large.forget();
     }
-    List<SchemaPart> migration = flight.awaitsParts() ? schemaChanges(captured.get()) : List.of();
-    if (!migration.isEmpty()) {
-      yieldTo(migration, now);
+    // An entry's schema changes precede all its rows, so only its first part can bring one.
+    if (flight.awaitsParts() && hasSchemaChange(captured.get())) {
+      flight.endParts();
       return false; // it is captured again
     }
     boolean standby = !state.writers().mayWrite(self) && rules.keep(Rule.STANDBY_SENDS_NOTHING);
@@ -334,7 +328,7 @@ public final class Origin {
     flight.add(next);
     sentSchemaChange = !changes.schema().isEmpty();
     continuing = part;
-    restarts = taken.complete() ? 0 : restarts;
+
     number++; // not before: a number without a change set would be a gap for ever
     capturedSeq = taken.maxSeq();
     newest = taken.newest();
@@ -353,31 +347,9 @@ public final class Origin {
     return options.whole() && (flight.awaitsParts() || !continuing);
   }
 
-  private List<SchemaPart> schemaChanges(CapturedChanges captured) {
+  private boolean hasSchemaChange(CapturedChanges captured) {
     return captured.schema().stream()
-        .filter(part -> part.getSearchIndexes().isEmpty() && isUnsent(part))
-        .toList();
-  }
-
-  /**
-   * An entry's schema changes precede all its rows, so only its first part can bring one. Ending
-   * the entry would show a piece of a transaction, unless the change has waited for exactly these
-   * rows, or they are a primary's. No part is ordered yet, so a new epoch takes them back.
-   */
-  private void yieldTo(List<SchemaPart> changes, long now) {
-    boolean tears = !continuing && changes.get(0).getAfterSeq() != capturedSeq;
-    if (tears
-        && restarts < MOST_RESTARTS
-        && !flight.hasFence()
-        && rules.keep(Rule.SCHEMA_RESTARTS_PARTS)) {
-      log.atInfo().log(
-          "sending a large transaction again, with the schema change that followed it");
-      restarts++;
-      open();
-      sayHello(now);
-    } else {
-      flight.endParts();
-    }
+        .anyMatch(part -> part.getSearchIndexes().isEmpty() && isUnsent(part));
   }
 
   private CapturedChanges withoutSent(CapturedChanges captured) {

@@ -161,6 +161,12 @@ final class MigratingNode implements AutoCloseable {
     return this;
   }
 
+  /** The same with parts of so many rows. */
+  MigratingNode withParts(int rows) {
+    sending = withWholeTransactions().sending.with(OPTIONS.inlineLimit(), rows, true);
+    return this;
+  }
+
   /** As in a new cluster with default options. */
   MigratingNode withKeyBlocks() {
     return withKeyBlocks(TablePatterns.NONE, rules.windowKeys(), OptionalInt.empty());
@@ -263,6 +269,7 @@ final class MigratingNode implements AutoCloseable {
   }
 
   void start() {
+
     StoreOptions options =
         new StoreOptions("n" + id, TablePatterns.NONE, 100_000, Duration.ofSeconds(1), clock)
             .withSchema(pace.with(new VirtualTime()));

@@ -3,6 +3,7 @@ package dev.marmot.node.simulation.schema;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import dev.marmot.node.replication.order.EntryBuilder;
 import dev.marmot.sqlite.ProtocolRules.Rule;
 import dev.marmot.sqlite.file.bookkeeping.SchemaPace;
 import java.nio.file.Files;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Transactions that exceed a change set, on SQLite files. {@code -Dschedules=} runs more of them.
@@ -55,19 +57,25 @@ final class WholeTransactionsTest {
     writeBehind(Set.of());
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void backlog_arrivesInStatesThatTheOriginHad(boolean primary) throws Exception {
+    backlogs(primary, Set.of());
+  }
+
   @Test
-  void backlog_arrivesInStatesThatTheOriginHad() throws Exception {
-    backlogs(Set.of());
+  void shift_meetsAnInsertAtItsEnd_isUndoneAsAWhole() throws Exception {
+    shift(Set.of());
   }
 
   @Test
   void backlogOfDistinctRows_isAppliedBeforeAllOfItIsOrdered() throws Exception {
-    assertThat(backlog(1, 0, Set.of()).steps()).isGreaterThan(2);
+    assertThat(backlog(1, 0, false, Set.of()).steps()).isGreaterThan(2);
   }
 
   @Test
   void backlogOfMergingTables_travelsInShortPrefixes() throws Exception {
-    assertThat(backlog(1, 0, Set.of()).changeSets())
+    assertThat(backlog(1, 0, false, Set.of()).changeSets())
         .isGreaterThan(4 * ROWS / MigratingNode.MANY_ROWS);
   }
 
@@ -90,14 +98,11 @@ final class WholeTransactionsTest {
     migrate(statements, Set.of());
   }
 
-  @Test
-  void schemaChangesBetweenParts_showNoPieceOfTheTransaction() throws Exception {
-    migrateBetweenParts(2, Set.of());
-  }
-
-  @Test
-  void constantSchemaChanges_doNotStarveALargeTransaction() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void constantSchemaChanges_doNotStarveALargeTransaction(boolean primary) throws Exception {
     try (Cluster cluster = new Cluster(1, 4 * ROWS, Set.of())) {
+      cluster.leadIf(primary);
       cluster.write(1, "UPDATE t1 SET round=1");
       for (int i = 0; i < 40; i++) {
         cluster.exchange();
@@ -108,12 +113,29 @@ final class WholeTransactionsTest {
     }
   }
 
-  private void migrateBetweenParts(int changes, Set<Rule> leftOut) throws Exception {
-    try (Cluster cluster = new Cluster(1, 4 * ROWS, leftOut)) {
+  private void shift(Set<Rule> leftOut) throws Exception {
+    try (Cluster cluster = new Cluster(1, ROWS, leftOut)) {
+      cluster.write(2, "INSERT INTO t1 VALUES(0, 0, %d, 0)".formatted(ROWS + 1));
+      cluster.order(2);
+      cluster.files.get(0).run("BEGIN");
+      cluster.files.get(0).run("UPDATE t1 SET u=-u-1");
+      cluster.files.get(0).run("UPDATE t1 SET u=-u");
+      cluster.files.get(0).run("COMMIT");
+      cluster.rest();
+      for (MigratingNode node : cluster.nodes) {
+        assertThat(cluster.files.get(node.id - 1).rows()).isEqualTo(cluster.plain.rows());
+        assertThat(node.conflicts()).hasSize(ROWS);
+      }
+    }
+  }
+
+  @Test
+  void schemaChangesBetweenParts_showNoPieceOfTheTransaction() throws Exception {
+    try (Cluster cluster = new Cluster(1, 4 * ROWS, Set.of())) {
       cluster.write(1, "UPDATE t1 SET round=1");
       for (int i = 0; i < 60; i++) {
         cluster.exchange();
-        if (i < 3 * changes && i % 3 == 0) {
+        if (i < 15 && i % 3 == 0) {
           cluster.write(1, "ALTER TABLE t1 ADD COLUMN extra" + i);
         }
         assertThat(cluster.files.get(1).query("SELECT DISTINCT round FROM t1")).hasSize(1);
@@ -147,9 +169,11 @@ final class WholeTransactionsTest {
               switch (rule) {
                 case OVERFLOW_FORGETS_WRITERS -> overflow(Set.of(rule));
                 case SCHEMA_JOINS_ITS_PARTS -> migrate(migrations().get(0), Set.of(rule));
-                case SCHEMA_RESTARTS_PARTS -> migrateBetweenParts(1, Set.of(rule));
+
+                case PARTS_ARE_DECIDED_AS_ONE -> shift(Set.of(rule));
                 case CAPTURE_AFTER_PARTS -> writeBehind(Set.of(rule));
-                case PREFIX_IS_UNTOUCHED, NO_PREFIX_AFTER_PART -> backlogs(Set.of(rule));
+                case PREFIX_IS_UNTOUCHED -> backlogs(false, Set.of(rule));
+                case NO_PREFIX_AFTER_PART -> backlogs(true, Set.of(rule));
                 default -> schedule(1, Set.of(rule));
               }
             });
@@ -186,9 +210,9 @@ final class WholeTransactionsTest {
     }
   }
 
-  private void backlogs(Set<Rule> leftOut) throws Exception {
+  private void backlogs(boolean primary, Set<Rule> leftOut) throws Exception {
     for (long seed = 1; seed <= Long.getLong("schedules", 8); seed++) {
-      var unused = backlog(seed, 2, leftOut);
+      var unused = backlog(seed, 2, primary, leftOut);
     }
   }
 
@@ -196,8 +220,10 @@ final class WholeTransactionsTest {
   private record Arrival(int steps, long changeSets) {}
 
   /** Transactions of new rows, of which so many also write an earlier row again. */
-  private Arrival backlog(long seed, int repeats, Set<Rule> leftOut) throws Exception {
+  private Arrival backlog(long seed, int repeats, boolean primary, Set<Rule> leftOut)
+      throws Exception {
     try (Cluster cluster = new Cluster(seed, ROWS, leftOut)) {
+      cluster.leadIf(primary);
       int each = 20; // a short prefix has up to 25
       int count = ROWS / each;
       List<Integer> again = cluster.random.ints(repeats, 1, count).boxed().toList();
@@ -330,6 +356,15 @@ final class WholeTransactionsTest {
         files.add(new SqlFile(file));
       }
       rest();
+    }
+
+    /** Makes node 1 the primary, which captures each part by itself. */
+    void leadIf(boolean primary) {
+      if (primary) {
+        nodes.get(0).propose(EntryBuilder.term(nodes.get(0).applier().state().writers(), 1, false));
+        logs.commitAll(random);
+        rest();
+      }
     }
 
     void write(int node, String... statements) throws SQLException {

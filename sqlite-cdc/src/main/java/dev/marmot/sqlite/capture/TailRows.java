@@ -1,0 +1,109 @@
+package dev.marmot.sqlite.capture;
+
+import dev.marmot.sqlite.CaptureLimits;
+import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.RowKey;
+import dev.marmot.sqlite.capture.CaptureTable.Changed;
+import dev.marmot.sqlite.file.codec.Slicer;
+import dev.marmot.sqlite.file.kept.KeptAway;
+import dev.marmot.sqlite.file.table.RowReader.StoredRow;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the rows under the keys of a {@link LogTail}, one change set at a time. Confined to the
+ * read transaction of one capture.
+ */
+final class TailRows {
+  private final LogTail tail;
+  private final List<Changed> keys;
+  private final ChangedRows stored;
+  private final @Nullable KeptAway keptAway;
+  private final boolean withRowids;
+  private final boolean anyHeldBack;
+  private int next;
+  private Optional<OversizedWrite> lastOversized = Optional.empty();
+
+  /**
+   * The rows of one change set.
+   *
+   * @param maxSeq newest change log row that they cover
+   * @param cut whether the tail has further keys
+   */
+  record Part(List<RowImage> rows, long maxSeq, boolean cut, HeldBack.Notes notes) {}
+
+  /**
+   * @param keptAway null if the file has taken all rows up to its position
+   */
+  TailRows(
+      LogTail tail,
+      List<Changed> keys,
+      @Nullable KeptAway keptAway,
+      boolean withRowids,
+      boolean anyHeldBack) {
+    this.tail = tail;
+    this.keys = keys;
+    this.stored = new ChangedRows(keys);
+    this.keptAway = keptAway;
+    this.withRowids = withRowids;
+    this.anyHeldBack = anyHeldBack;
+  }
+
+  /** Of the parts so far. */
+  Optional<OversizedWrite> lastOversized() {
+    return lastOversized;
+  }
+
+  Part next(CaptureLimits limits) throws SQLException {
+    List<RowImage> rows = new ArrayList<>(Math.min(keys.size() - next, limits.rows()));
+    HeldBack.Notes notes = new HeldBack.Notes();
+    int most = tail.fits() ? limits.rows() : limits.part();
+    long bytes = 0;
+    long maxSeq = 0;
+    long cost = 0;
+
+    for (; next < keys.size(); next++) {
+      Changed changed = keys.get(next);
+      RowKey key = changed.rowKey();
+      StoredRow row = stored.at(next);
+      long large = row == null ? 0 : row.tooLarge(); // its bytes
+      if (large > 0 && !changed.withdrawn()) {
+        notes.tooLarge().add(heldBack(changed, large));
+        lastOversized =
+            Optional.of(
+                new OversizedWrite(changed.table().name(), changed.key(), large, changed.seq()));
+        maxSeq = changed.seq();
+        continue;
+      }
+
+      // Of a withdrawn row the order log shall say that nothing is there.
+      long hash = changed.table().keyHash(key);
+      boolean over = keptAway != null && keptAway.from(key, hash);
+      RowImage image =
+          changed.table().image(changed, large > 0 ? null : row, hash, over, withRowids);
+      bytes += Slicer.rawBytes(image);
+      if ((cost >= most || (bytes > limits.bytes() && !rows.isEmpty()))
+          && PartEnd.mayPrecede(image, changed, rows)) {
+        return new Part(rows, maxSeq, true, notes);
+      }
+
+      rows.add(image);
+      cost += tail.fits() ? 1 : changed.table().cost();
+      maxSeq = changed.seq();
+      if (large > 0) {
+        notes.withdrawn().add(heldBack(changed, large));
+      } else if (anyHeldBack) {
+        notes.fits().add(heldBack(changed, 0));
+      }
+    }
+    return new Part(rows, tail.newest(), false, notes);
+  }
+
+  private static HeldBack.Entry heldBack(Changed changed, long bytes) {
+    return new HeldBack.Entry(
+        changed.table().id(), changed.rowKey().canonical(), changed.seq(), bytes);
+  }
+}
