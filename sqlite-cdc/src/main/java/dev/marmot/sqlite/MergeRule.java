@@ -11,6 +11,10 @@ public enum MergeRule {
   DELTAS,
   /** A column that a patch overwrites would be in no conflict log. */
   CONFLICT_BY_VALUE,
+  /** A node that returns would overwrite newer values with its older ones. */
+  NEWEST_WRITE_WINS,
+  /** An expiry job on a node that lags would delete the rows that other nodes have renewed. */
+  STALE_SWEEPS_YIELD,
   /** An increment in flight would be in the next patch, too. */
   DIFF_AFTER_FLIGHT,
   /**

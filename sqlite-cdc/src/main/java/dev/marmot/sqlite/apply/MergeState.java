@@ -12,6 +12,7 @@ import dev.marmot.sqlite.capture.patch.MergePolicy;
 import dev.marmot.sqlite.capture.patch.RememberedRows;
 import dev.marmot.sqlite.capture.patch.RenumberedRow;
 import dev.marmot.sqlite.capture.patch.RowEvents;
+import dev.marmot.sqlite.capture.patch.StoredTimes;
 import dev.marmot.sqlite.file.bookkeeping.BookkeepingMemory;
 import dev.marmot.sqlite.file.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.file.bookkeeping.SchemaTracker;
@@ -61,6 +62,7 @@ public final class MergeState {
   private @Nullable DeclaredForeignKeys foreignKeys;
   private @Nullable Decisions decisions;
   private @Nullable RowEvents history;
+  private @Nullable StoredTimes times;
   private MergePolicy committed;
   private MergePhase committedPhase;
   private final AtomicLong appliedSinceRetry = new AtomicLong();
@@ -278,6 +280,12 @@ public final class MergeState {
   RowEvents history() throws SQLException {
     history = history == null ? new RowEvents(connection) : history;
     return history;
+  }
+
+  /** Only a mirror has their table. */
+  StoredTimes times() throws SQLException {
+    times = times == null ? new StoredTimes(connection) : times;
+    return times;
   }
 
   /** What the mirror of the application's file has decided about a change set. */

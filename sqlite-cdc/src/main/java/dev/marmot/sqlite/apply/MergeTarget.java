@@ -188,6 +188,10 @@ public final class MergeTarget {
     return !state.merges(table);
   }
 
+  public boolean isDisposable(String table) {
+    return state.policy().isDisposable(table);
+  }
+
   /** Whether an update keeps its row against a concurrent delete. */
   public boolean keepsUpdatedRows(String table) {
     return !overwrites(table) && state.policy().says(PolicyRule.Kind.KEEP, table);
@@ -658,6 +662,10 @@ public final class MergeTarget {
 
   public DecisionLog decisions() {
     return new DecisionLog(in.open(), state, isCopy());
+  }
+
+  public TimeLog times() {
+    return new TimeLog(in.open(), state);
   }
 
   public Deferrals deferrals() {

@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -86,13 +87,13 @@ public final class Corrections {
     }
     incomplete.forEach(this::complete);
     long start = Math.max(window.start(), target.phase().decidedSince());
-    Map<Long, List<RowImage>> inverses = new EarlierValues(tx).unseenBy(changes, start);
+    LongFunction<List<RowImage>> inverses = new EarlierValues(tx).unseenBy(changes, start);
     return ofRows(
         refused,
         row -> {
           List<RowImage> versions = new ArrayList<>();
           RowImage version = row;
-          for (RowImage inverse : inverses.getOrDefault(row.keyHash(), List.of())) {
+          for (RowImage inverse : inverses.apply(row.keyHash())) {
             version = RowPatches.apply(version, tx.row(inverse).image());
             versions.add(version);
           }

@@ -409,6 +409,11 @@ public final class Decider {
       outcomes.add(taken ? one.withoutLosses() : one, Optional.of(change), true);
       return Optional.of(change);
     }
+    if (taken && states.isOlder(row, ordered) && !ordered.sameContent(row)) {
+      outcomes.joins(row);
+      one = resolver.outdated(one);
+      row = ordered;
+    }
     outcomes.add(one, Optional.of(add(one, row)), true); // REPLACE is an update
     return Optional.empty();
   }

@@ -11,12 +11,16 @@ import dev.marmot.sqlite.apply.ReplicaRow;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.LongFunction;
 import java.util.function.LongUnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 
 /**
  * The values that updates have replaced, for as long as the writer window has their positions. A
@@ -37,8 +41,9 @@ public record EarlierValues(ApplyTransaction tx) {
     return tx.merging();
   }
 
-  /** Call before the rows are written. */
+  /** Call before the rows are written. It also keeps their {@link WriteTimes}. */
   public void keep(Applying applying, List<RowImage> rows) {
+    WriteTimes.keep(tx, applying, rows);
     List<RowImage> inverses = new ArrayList<>();
     for (RowImage row : rows) {
       Edit edit = row.edit();
@@ -118,15 +123,19 @@ public record EarlierValues(ApplyTransaction tx) {
     return value != SqliteValue.Null.NULL && isSmall(value);
   }
 
-  /** By key hash, the inverses of all other files from a position on, the newest first. */
-  Map<Long, List<RowImage>> since(long oldest, long file) {
-    return find(oldest, file, keyHash -> oldest - 1);
+  /**
+   * By the key hashes of these rows, the inverses of all other files from a position on, the newest
+   * first.
+   */
+  LongFunction<List<RowImage>> since(List<RowImage> rows, long oldest, long file) {
+    Set<Long> wanted = rows.stream().map(RowImage::keyHash).collect(Collectors.toSet());
+    return find(oldest, file, keyHash -> wanted.contains(keyHash) ? oldest - 1 : Long.MAX_VALUE);
   }
 
   /**
    * By key hash, the patches that undo the updates which an origin had not seen, the newest first.
    */
-  Map<Long, List<RowImage>> unseenBy(ChangeSet changes, long windowStart) {
+  LongFunction<List<RowImage>> unseenBy(ChangeSet changes, long windowStart) {
     long oldest = Math.max(windowStart, changes.shownOfAll() + 1);
     return find(oldest, changes.file(), changes::shownOrOthers);
   }
@@ -148,8 +157,10 @@ public record EarlierValues(ApplyTransaction tx) {
     return found.values();
   }
 
-  private Map<Long, List<RowImage>> find(long oldest, long file, LongUnaryOperator seen) {
-    Map<Long, List<RowImage>> found = new HashMap<>();
+  /** The history can be larger than the heap. */
+  private LongFunction<List<RowImage>> find(long oldest, long file, LongUnaryOperator seen) {
+    Map<Long, Long> counts = target().scratch().map();
+    Map<Place, RowImage> found = target().scratch().map();
     target()
         .decisions()
         .forEachInverse(
@@ -157,9 +168,15 @@ public record EarlierValues(ApplyTransaction tx) {
             file,
             (inverse, position) -> {
               if (!inverse.tombstone() && position > seen.applyAsLong(inverse.keyHash())) {
-                found.computeIfAbsent(inverse.keyHash(), it -> new ArrayList<>(1)).add(inverse);
+                long count = counts.merge(inverse.keyHash(), 1L, Long::sum);
+                found.put(new Place(inverse.keyHash(), count), inverse);
               }
             });
-    return found;
+    return keyHash ->
+        LongStream.rangeClosed(1, counts.getOrDefault(keyHash, 0L))
+            .mapToObj(number -> Objects.requireNonNull(found.get(new Place(keyHash, number))))
+            .toList();
   }
+
+  private record Place(long keyHash, long number) {}
 }

@@ -42,8 +42,12 @@ record FirstClaims(
     } else if (replaces(change, collision)) {
       Reason reason =
           tx.merging().overwrites(other.table()) ? Reason.DISPLACED : Reason.OVERWRITTEN;
-      draft.displace(draft.of(other), reason, changes.origin(), Optional.empty());
-      draft.fit().enqueue(change);
+      if (new WriteTimes(tx, window, draft.applying()).isOlder(change.wanted(), other)) {
+        draft.displace(change, reason, window.originOf(other), Optional.empty());
+      } else {
+        draft.displace(draft.of(other), reason, changes.origin(), Optional.empty());
+        draft.fit().enqueue(change);
+      }
     } else if (change.isNew() || !tx.merging().keeps(MergeRule.FIRST_CLAIM_WINS)) {
       boolean twice =
           draft.asInsert(change).filter(it -> it.keyHash() == other.keyHash()).isPresent();
@@ -59,7 +63,7 @@ record FirstClaims(
   }
 
   /**
-   * The later of two different new rows keeps the value under the rule {@code overwrite}, and where
+   * The newer of two different new rows keeps the value under the rule {@code overwrite}, and where
    * it replaces an older row with that value.
    */
   private boolean replaces(Change change, Collision collision) {

@@ -1,6 +1,8 @@
 package dev.marmot.sqlite.mirror;
 
+import com.google.common.collect.Maps;
 import dev.marmot.sqlite.ChangeSet;
+import dev.marmot.sqlite.ColumnGroups;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.MergeRule;
@@ -11,8 +13,10 @@ import dev.marmot.sqlite.WriterEntry;
 import dev.marmot.sqlite.apply.ApplyTransaction;
 import dev.marmot.sqlite.apply.MergeTarget;
 import dev.marmot.sqlite.apply.ReplicaRow;
+import dev.marmot.sqlite.capture.patch.StoredTimes.Write;
 import dev.marmot.sqlite.mirror.RowState.Race;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -20,8 +24,32 @@ import org.jspecify.annotations.Nullable;
  * Reads the {@link RowState} of the rows of one change set, before any of them is written. A row
  * without a race is not read. Confined to that change set.
  */
-public record RowStates(
-    ApplyTransaction tx, WriterWindow window, ProtocolRules rules, Applying applying) {
+public final class RowStates {
+  private final ApplyTransaction tx;
+  private final WriterWindow window;
+  private final ProtocolRules rules;
+  private final Applying applying;
+  private final WriteTimes times;
+  private final StaleSweeps sweeps;
+
+  public RowStates(
+      ApplyTransaction tx, WriterWindow window, ProtocolRules rules, Applying applying) {
+    this.tx = tx;
+    this.window = window;
+    this.rules = rules;
+    this.applying = applying;
+    this.times = new WriteTimes(tx, window, applying);
+    this.sweeps = new StaleSweeps(times, window, rules, applying.changes());
+  }
+
+  public Applying applying() {
+    return applying;
+  }
+
+  public ProtocolRules rules() {
+    return rules;
+  }
+
   private ChangeSet changes() {
     return applying.changes();
   }
@@ -81,7 +109,7 @@ public record RowStates(
   public void logReplaced(ReplicaRow row, Race race) {
     if (race.overwrites()) {
       for (Conflict entry : replaced(row, race.writer())) {
-        tx.conflict(entry.onlyIfWrittenIn(window.forgotten(changes(), row.image())));
+        tx.conflict(entry);
       }
     }
   }
@@ -93,21 +121,66 @@ public record RowStates(
     Resolver resolver = new Resolver(changes().origin(), applying.position(), target()::keeps);
     Race race = new Race(false, true, writer, null);
     return (shadows ? target().ordered(row) : Optional.of(Decider.ordered(tx, row)))
-        .map(ordered -> resolver.replaced(row.image(), new RowState(race, ordered)))
+        .map(ordered -> resolver.overwrittenRow(row.image(), new RowState(race, ordered)))
         .orElse(List.of());
   }
 
-  /** Null if the row is not merged, or cannot violate a CHECK by that. */
+  /** In a mirror; null if nothing can keep the write from taking effect. */
   Resolver.@Nullable Checks checks(ReplicaRow row, RowState key) {
-    if (!Resolver.isMerged(row.image(), key.race())
-        || !target().keeps(MergeRule.SUMS_ARE_CHECKED)) {
+    Race race = key.race();
+    ColumnGroups groups =
+        race.concurrent() && race.replacer() == null ? target().groups(row).orElse(null) : null;
+    if (groups == null) {
       return null;
     }
-    return target()
-        .groups(row)
-        .filter(it -> !it.counters().isEmpty() || target().hasExpressions(row))
-        .map(
-            groups -> new Resolver.Checks(groups, merged -> target().violatesCheck(tx.row(merged))))
-        .orElse(null);
+    RowImage sent = row.image();
+    Map<Integer, Write> rivals = withoutMigrated(row, groups, times.rivals(sent, key));
+    boolean checked =
+        target().keeps(MergeRule.SUMS_ARE_CHECKED)
+            && (!groups.counters().isEmpty() || target().hasExpressions(row));
+    boolean outdated = isOutdated(sent, key, rivals);
+    return checked || outdated || !rivals.isEmpty()
+        ? new Resolver.Checks(
+            groups, merged -> checked && target().violatesCheck(tx.row(merged)), rivals, outdated)
+        : null;
+  }
+
+  /**
+   * A migration's rows have no time, and their groups may have new columns, whose values no other
+   * write supplies.
+   */
+  private Map<Integer, Write> withoutMigrated(
+      ReplicaRow row, ColumnGroups groups, Map<Integer, Write> rivals) {
+    if (rivals.isEmpty()
+        || changes().schema().isEmpty()
+        || !target().isAlteredAfter(row, 0, applying.position() - 1)) {
+      return rivals;
+    }
+    return Maps.filterKeys(
+        rivals,
+        column -> row.image().writtenMillis() != 0 && groups.groups().contains(List.of(column)));
+  }
+
+  /**
+   * A delete wins over an update, except as part of a stale sweep, or where the newest row wins.
+   */
+  private boolean isOutdated(RowImage sent, RowState key, Map<Integer, Write> rivals) {
+    boolean overwrites = target().overwrites(sent.table());
+    if (key.ordered().tombstone()) {
+      return overwrites
+          && !sent.tombstone()
+          && sent.edit().kind() != Edit.Kind.INSERT
+          && times.isDeletedAfter(sent);
+    }
+    return WriteTimes.isTimedDelete(sent)
+        && ((overwrites && rivals.values().stream().anyMatch(it -> it.isAfter(sent)))
+            || (target().keeps(MergeRule.STALE_SWEEPS_YIELD)
+                && !target().isDisposable(sent.table())
+                && sweeps.includes(sent)));
+  }
+
+  /** Whether the row that a new row would replace has a newer write. */
+  boolean isOlder(RowImage inserted, RowImage other) {
+    return times.isOlder(inserted, other);
   }
 }

@@ -12,7 +12,7 @@ import java.util.Optional;
 
 /**
  * The rule {@code keep}: an update keeps its row against a concurrent delete, whichever is ordered
- * first. Under {@code overwrite}, the write that is ordered last stays. Confined to one change set.
+ * first. Under {@code overwrite}, the newest write stays. Confined to one change set.
  */
 record UpdatedRows(MergeTarget target, Draft draft, RowHistory history, Applying applying) {
   /**
@@ -60,11 +60,12 @@ record UpdatedRows(MergeTarget target, Draft draft, RowHistory history, Applying
     Race race = one.key().race();
     String table = change.former().table();
     boolean keeps = target.keepsUpdatedRows(table);
-    if (!race.concurrent() || !(keeps || target.overwrites(table))) {
+    boolean outdated = one.effect() == Resolver.Effect.OUTDATED;
+    if (!race.concurrent() || !(outdated || keeps || target.overwrites(table))) {
       return;
     }
     RowImage key = change.former().keyOnly();
-    if (keeps && change.wanted().tombstone() && race.overwrites()) {
+    if (outdated || (keeps && change.wanted().tombstone() && race.overwrites())) {
       draft.log(change, key, Reason.DELETED, race.writer(), Optional.empty());
       draft.set(change, change.former());
     } else if (change.isNew() && gone.filter(it -> !it.kind().isOfOrigin()).isPresent()) {

@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * When the values in a mirror's history were written (docs/internals/merging.md#times). A value is
- * known by a hash of its key, its column and itself. The hashes of a change set are one row among
- * the {@link RowEvents}. Confined to the thread of its connection.
+ * known by a hash of its key, its column and itself. The hashes of a change set are one row, or a
+ * few, among the {@link RowEvents}. Confined to the thread of its connection.
  *
  * <p>Lookups use a temporary index, which gets a position only when one of them needs it.
  * Invariant: the index has all values of the positions from {@code first} to {@code last}.
@@ -61,6 +61,7 @@ public final class StoredTimes {
   public static final class Values {
     private static final int HEADER = 2;
     private static final int RUN_HEADER = 3;
+    private static final int MOST_WORDS = 1 << 16;
 
     private long[] words = new long[16];
     private int size = HEADER;
@@ -88,6 +89,11 @@ public final class StoredTimes {
 
     public boolean isEmpty() {
       return run == 0;
+    }
+
+    /** Further values belong in another row of the history. */
+    public boolean isFull() {
+      return size >= MOST_WORDS;
     }
 
     private void append(long word) {

@@ -14,6 +14,7 @@ import dev.marmot.sqlite.file.kept.RemovalLedger;
 import dev.marmot.sqlite.file.kept.RemovalLedger.Summary;
 import dev.marmot.sqlite.file.kept.RemovedRow;
 import dev.marmot.sqlite.file.kept.RemovedRow.State;
+import dev.marmot.sqlite.mirror.StaleSweeps;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.nio.file.Files;
@@ -38,9 +39,6 @@ public final class RemovalReview {
   private static final Logger log = LoggerFactory.getLogger(RemovalReview.class);
   private static final int BATCH = 1_000;
   private static final int MAX_TABLES = 5;
-
-  /** So many updated rows that one change set deletes suggest a job that has read stale rows. */
-  private static final int SWEEP_ROWS = 10;
 
   /** The row of such an entry is gone, or another row has its key. */
   private static final Set<String> REMOVING = Set.of("DISPLACED", "INSERTED_TWICE", "ROLLED_BACK");
@@ -139,7 +137,7 @@ public final class RemovalReview {
 
   private boolean isSweep(ConflictHead head) {
     return status.get().read("read the conflict log", in -> ConflictLog.countAlike(in, head))
-        >= SWEEP_ROWS;
+        >= StaleSweeps.ROWS;
   }
 
   private State stateOf(Connection in, DatabaseSchema schema, ConflictHead head)

@@ -66,6 +66,20 @@ class OlderTextsTest {
   }
 
   @Test
+  void releasedFile_logsTimes_andInventsNoneForItsPendingRows() throws SQLException {
+    try (TestFile test = TestFile.plain(directory.resolve("t.db"), RELEASED)) {
+      FileUpgrade.convert(test.connection);
+      FileUpgrade.convert(test.connection);
+      test.execute("UPDATE plain SET id=2");
+      test.execute("DELETE FROM plain");
+      test.execute("INSERT INTO plain VALUES(3)");
+
+      assertThat(test.query("SELECT typeof(time) FROM __marmot_change_log ORDER BY seq"))
+          .containsExactly("null", "real", "real", "real", "real");
+    }
+  }
+
+  @Test
   void releasedFile_theRewriteIsNotTakenForAMigration() throws SQLException {
     try (TestFile test = TestFile.plain(directory.resolve("t.db"), RELEASED)) {
       Bookkeeping.create(test.connection, new Random(1));

@@ -2,6 +2,7 @@ package dev.marmot.node.simulation.cluster;
 
 import dev.marmot.node.replication.lease.LeaseRule;
 import dev.marmot.node.replication.order.EntryBuilder;
+import dev.marmot.node.simulation.ApplicationClock;
 import dev.marmot.node.simulation.SimulatedRaft;
 import dev.marmot.node.simulation.oracle.Applications;
 import dev.marmot.node.simulation.oracle.Finding;
@@ -52,6 +53,16 @@ final class Simulator implements AutoCloseable {
   /**
    * @param directory an empty one
    */
+  /** With every other seed, the nodes' clocks differ by more than a round takes. */
+  private static ApplicationClock clock(long seed) {
+    ApplicationClock clock = new ApplicationClock(1_000);
+    SplittableRandom skews = new SplittableRandom(seed);
+    for (int id = 1; id <= Applications.NODES && seed % 2 == 1; id++) {
+      clock.skew(id, skews.nextInt(-500, 500));
+    }
+    return clock;
+  }
+
   Simulator(Mix mix, Path directory, RunLog log) {
     this.mix = mix;
     this.log = log;
@@ -61,6 +72,7 @@ final class Simulator implements AutoCloseable {
             .mapToObj(id -> directory.resolve("n" + id + ".db"))
             .toList();
     applications = new Applications(files, mix.workloads(), random, log);
+    applications.use(clock(mix.seed()));
     for (int id = 1; id <= files.size(); id++) {
       servers.add(
           new SqliteServer(id, files.get(id - 1), raft.member(id), mix, applications, random, log));

@@ -1,5 +1,6 @@
 package dev.marmot.node.simulation.oracle;
 
+import dev.marmot.node.simulation.ApplicationClock;
 import dev.marmot.sqlite.LoggedConflict;
 import dev.marmot.sqlite.file.kept.ConflictLog;
 import java.sql.Connection;
@@ -34,6 +35,15 @@ final class AppConnection implements AutoCloseable {
               "jdbc:sqlite:" + file + "?synchronous=NORMAL&foreign_keys=ON&busy_timeout=120000");
     } catch (SQLException e) {
       throw failed("open", e);
+    }
+  }
+
+  /** Its triggers read a simulated clock from now on. */
+  void use(ApplicationClock clock, int node) {
+    try {
+      var unused = clock.install(node, connection);
+    } catch (SQLException e) {
+      throw failed("set the clock", e);
     }
   }
 

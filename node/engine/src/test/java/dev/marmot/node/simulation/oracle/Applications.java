@@ -2,6 +2,7 @@ package dev.marmot.node.simulation.oracle;
 
 import com.google.common.collect.Sets;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.marmot.node.simulation.ApplicationClock;
 import dev.marmot.node.simulation.oracle.Finding.Kind;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.LoggedConflict;
@@ -38,6 +39,7 @@ public final class Applications implements AutoCloseable {
   /** A damaged row is reported in the round that damages it, and not in every later one. */
   private Set<Finding> damage = Set.of();
 
+  private Optional<ApplicationClock> clock = Optional.empty();
   private long serial;
   private Contents contents;
   private Round round;
@@ -209,11 +211,20 @@ public final class Applications implements AutoCloseable {
         .collect(Collectors.groupingBy(Commit::batch, TreeMap::new, Collectors.counting()));
   }
 
+  /** Replaces the real clock. */
+  public void use(ApplicationClock simulated) {
+    clock = Optional.of(simulated);
+    for (int node = 1; node <= files.size(); node++) {
+      file(node).use(simulated, node);
+    }
+  }
+
   /** Closes the node's connection while its file is replaced. */
   public void reconnect(int node, Runnable meanwhile) {
     file(node).close();
     meanwhile.run();
     files.set(node - 1, new AppConnection(paths.get(node - 1).toString()));
+    clock.ifPresent(it -> file(node).use(it, node));
     conflictsRead[node - 1] = 0;
   }
 

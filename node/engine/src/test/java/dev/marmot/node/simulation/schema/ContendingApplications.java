@@ -134,13 +134,24 @@ final class ContendingApplications {
     note(file, key, old);
     oracle.wrote(
         node,
-        new SerialOracle.Write(seq, key, verb, of(old == null ? values : old, "life"), values));
+        new SerialOracle.Write(
+            seq,
+            key,
+            verb,
+            of(old == null ? values : old, "life"),
+            values,
+            old == null ? Map.of() : old));
     for (Map.Entry<SerialOracle.Key, Map<String, Long>> child : children.entrySet()) {
       if (!note(file, child.getKey(), child.getValue())) {
         oracle.wrote(
             node,
             new SerialOracle.Write(
-                seq, child.getKey(), verb, of(child.getValue(), "life"), Map.of()));
+                seq,
+                child.getKey(),
+                verb,
+                of(child.getValue(), "life"),
+                Map.of(),
+                child.getValue()));
       }
     }
   }

@@ -2,6 +2,7 @@ package dev.marmot.node.simulation.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.marmot.node.simulation.ApplicationClock;
 import dev.marmot.sqlite.ProtocolRules;
 import dev.marmot.sqlite.ProtocolRules.Rule;
 import dev.marmot.sqlite.file.bookkeeping.SchemaPace;
@@ -54,11 +55,14 @@ final class KeysTrial implements AutoCloseable {
     this.overruns = seed % 2 != 0;
     this.events = events;
     int window = random.nextBoolean() ? 20 : ProtocolRules.ALL.windowKeys();
+    ApplicationClock time = new ApplicationClock(1);
     InstantSource clock = new MigrationsTrial.QuickClock();
     for (int id = 1; id <= 3; id++) {
       Path file = place.resolve("n" + id + ".db");
       RandomApplication idle = new RandomApplication(id, file, random, false, line -> {});
-      files.add(DriverManager.getConnection("jdbc:sqlite:" + file + "?synchronous=OFF"));
+      files.add(
+          time.install(
+              id, DriverManager.getConnection("jdbc:sqlite:" + file + "?synchronous=OFF")));
       shop.create(files.get(id - 1));
       nodes.add(
           new MigratingNode(

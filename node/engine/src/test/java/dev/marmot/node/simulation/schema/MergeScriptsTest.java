@@ -82,6 +82,7 @@ final class MergeScriptsTest {
     read("/merge-rules.txt", scripts);
     read("/row-rules.txt", scripts);
     read("/claim-rules.txt", scripts);
+    read("/time-rules.txt", scripts);
     read("/migration-rules.txt", scripts);
     return scripts;
   }
@@ -203,6 +204,8 @@ final class MergeScriptsTest {
           cluster.rest();
 
       case "mirror" -> losesMirror = true;
+      case "later" -> cluster.pause(Duration.ofSeconds(10));
+      case "losers" -> checkLosers(cluster, line);
       case "stall" -> cluster.logs.stall();
       case "pack" -> cluster.orderPacked();
       case "resume" -> cluster.logs.resume();
@@ -232,6 +235,7 @@ final class MergeScriptsTest {
     switch (words[1]) {
       case "runs" -> Shop.execute(cluster.file(node.id), words[2]);
       case "reads" -> check(cluster.file(node.id), words[2]);
+      case "drifts" -> cluster.time.skew(node.id, Long.parseLong(words[2]));
       case "sends" -> cluster.order(node.id);
       case "proposes" -> cluster.send(node.id);
       case "applies" -> node.catchUp();
@@ -375,6 +379,18 @@ final class MergeScriptsTest {
     for (int id = 2; id <= 3; id++) {
       assertThat(Shop.read(cluster.file(id), sql)).isEqualTo(Shop.read(cluster.file(1), sql));
     }
+  }
+
+  private static void checkLosers(MergingCluster cluster, String line) {
+    cluster.rest();
+    assertThat(
+            cluster.entries().stream()
+                .map(it -> it.losingOrigin() + " to " + it.winningOrigin())
+                .distinct()
+                .sorted()
+                .collect(Collectors.joining("; ")))
+        .as(line)
+        .isEqualTo(line.substring("losers =>".length()).strip());
   }
 
   private static void checkIdentities(MergingCluster cluster) {

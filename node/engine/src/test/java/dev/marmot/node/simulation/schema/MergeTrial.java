@@ -62,6 +62,7 @@ final class MergeTrial {
             List.of("CASCADE", "SET NULL", "NO ACTION").get(random.nextInt(3)));
     keyBlocks = random.nextBoolean();
     cluster = new MergingCluster(place, schema, random, this::configure);
+    cluster.skewClocks(new Random(seed));
     oracle = new SerialOracle(cluster.logs, events, trace);
     applications = new ContendingApplications(random, oracle, trace);
   }

@@ -6,6 +6,7 @@ import dev.marmot.node.replication.ChunkListener;
 import dev.marmot.node.replication.order.ChunkIndex;
 import dev.marmot.node.replication.order.EntryBuilder;
 import dev.marmot.node.replication.order.EntryParser;
+import dev.marmot.node.simulation.ApplicationClock;
 import dev.marmot.proto.v1.FeedPiece;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.OrderedLogs;
@@ -42,8 +43,12 @@ final class MergingCluster implements AutoCloseable {
   private static final Duration BEGINNING = Duration.ofDays(20_522);
 
   final SharedLogs logs = new SharedLogs();
+  final ApplicationClock time = new ApplicationClock(BEGINNING.toMillis());
   final List<MigratingNode> nodes = new ArrayList<>();
   private final List<Connection> files = new ArrayList<>();
+  private final InstantSource ticks = new MigrationsTrial.QuickClock();
+  private Duration offset = BEGINNING;
+  private final InstantSource clock = () -> ticks.instant().plus(offset);
   private final Random random;
   private final Path place;
   private final String schema;
@@ -57,12 +62,11 @@ final class MergingCluster implements AutoCloseable {
     this.random = random;
     this.place = place;
     this.schema = schema;
-    InstantSource clock = InstantSource.offset(new MigrationsTrial.QuickClock(), BEGINNING);
     SchemaPace pace = new SchemaPace(Duration.ofMillis(25), Duration.ofHours(1));
     for (int id = 1; id <= 3; id++) {
       Path file = place.resolve("n" + id + ".db");
       RandomApplication idle = new RandomApplication(id, file, random, false, line -> {});
-      files.add(open(file));
+      files.add(time.install(id, open(file)));
       Shop.execute(file(id), schema);
       nodes.add(
           configure.apply(
@@ -82,6 +86,20 @@ final class MergingCluster implements AutoCloseable {
 
   Connection file(int id) {
     return files.get(id - 1);
+  }
+
+  /** The next writes come so long after all that the nodes have captured. */
+  void pause(Duration duration) {
+    offset = offset.plus(duration);
+    time.advanceTo(clock.millis());
+  }
+
+  /** Each node's clock is right, a few commits off, or an hour. */
+  void skewClocks(Random chance) {
+    for (int id = 1; id <= 3; id++) {
+      int most = List.of(0, 10, 3_600_000).get(chance.nextInt(3));
+      time.skew(id, chance.nextInt(-most, most + 1));
+    }
   }
 
   /** Captures and proposes. */
@@ -110,7 +128,7 @@ final class MergingCluster implements AutoCloseable {
   void losePower(int id) throws SQLException {
     file(id).close();
     node(id).losePower();
-    files.set(id - 1, open(place.resolve("n" + id + ".db")));
+    files.set(id - 1, time.install(id, open(place.resolve("n" + id + ".db"))));
   }
 
   /** Commits a term in which only this node writes. Nobody applies it yet. */

@@ -72,6 +72,8 @@ final class RaceTrial implements AutoCloseable {
 
   private final long[] keys = new long[3];
 
+  private final NewestNotes notes = new NewestNotes();
+
   /** A race has ended wrongly. */
   static final class Failure extends AssertionError {
     private static final long serialVersionUID = 1L;
@@ -120,6 +122,9 @@ final class RaceTrial implements AutoCloseable {
                 (seed % 4 == 0 ? node : node.withKeyBlocks())
                     .withWholeTransactions()
                     .withMerging(policy, Set.of()));
+    if (seed % 2 == 1) {
+      cluster.skewClocks(new Random(seed));
+    }
   }
 
   private boolean counts(RaceTable table) {
@@ -147,6 +152,7 @@ final class RaceTrial implements AutoCloseable {
     written.clear();
     replaced.clear();
     parents.clear();
+    notes.clear();
     before.forEach((name, row) -> parents.put(name, row.parent()));
     Arrays.fill(keys, born);
     born += 100;
@@ -248,12 +254,14 @@ final class RaceTrial implements AutoCloseable {
       keys[id - 1] += one.matches("(?s).*[=(]" + choices.key() + ",.*") ? 1 : 0;
       sql += (sql.isEmpty() ? "" : "; ") + one;
     }
+    long millis = cluster.time.millis(id);
     if (commit(id, sql)) {
       steps.add(id + " runs BEGIN; " + sql + "; COMMIT");
       Map<String, Row> after = rows(cluster.file(id));
       before.keySet().stream().filter(it -> !after.containsKey(it)).forEach(deleted::add);
       after.keySet().stream().filter(it -> !before.containsKey(it)).forEach(inserted::add);
       after.forEach((name, row) -> parents.put(name, row.parent()));
+      noteWrites(id, millis, sql, before, after);
       written.addAll(Sets.difference(versions(after), versions(before)));
       replaced.addAll(Sets.difference(versions(before), versions(after)));
       after.forEach(
@@ -261,6 +269,20 @@ final class RaceTrial implements AutoCloseable {
               increments.merge(
                   name, row.counter() - before.getOrDefault(name, row).counter(), Long::sum));
     }
+  }
+
+  /** A statement also writes a row if it leaves its values as they are. */
+  private void noteWrites(
+      int id, long millis, String sql, Map<String, Row> before, Map<String, Row> after) {
+    after.forEach(
+        (name, row) -> {
+          Row old = before.getOrDefault(name, row);
+          if (!row.equals(before.get(name)) || sql.matches("(?s).*born=" + name + "\\b.*")) {
+            notes.wrote(
+                new NewestNotes.Write(
+                    name, id, millis, old.version().note(), row.version().note()));
+          }
+        });
   }
 
   private static Set<Version> versions(Map<String, Row> rows) {
@@ -341,8 +363,53 @@ final class RaceTrial implements AutoCloseable {
               name + " lacks " + (sum - row.counter()));
         });
     judgeFirstClaims(after, entries);
+    judgeNotes(after, entries);
     judgeWholeRows(versions(before), versions(after), entries);
     entries.forEach(it -> earlier.add(MergingCluster.identity(it)));
+  }
+
+  /** A value belongs to the newest write. */
+  private void judgeNotes(Map<String, Row> after, List<Conflict> entries) {
+    for (Conflict entry : entries) {
+      if (entry.reason() == Conflict.Reason.OVERWRITTEN
+          && (entry.lostColumns().isEmpty() || entry.lostColumns().contains("note"))) {
+        String name = text(entry.losing(), "born");
+        String note = text(entry.losing(), "note");
+        expect(
+            deleted.contains(name)
+                || hasLeftItsKey(entries, entry)
+                || notes.mayLose(name, note, whole.containsKey(entry.losing().table())),
+            "a note overwritten by no newer write",
+            name);
+        expect(
+            whole.containsKey(entry.losing().table()) || notes.mayBeOf(note, entry.losingOrigin()),
+            "a note logged under another node",
+            name);
+      }
+    }
+    after.forEach(
+        (name, row) -> {
+          for (String note : notes.unreplaced(name)) {
+            expect(
+                isDisposable(row.table())
+                    || note.equals(row.version().note())
+                    || deleted.contains(name)
+                    || logged(entries, name).stream()
+                        .anyMatch(it -> text(it.losing(), "note").equals(note)),
+                "a note lost without an entry",
+                name);
+          }
+        });
+  }
+
+  /** A changed key wins over an update, as a delete does, also where another row takes the key. */
+  private static boolean hasLeftItsKey(List<Conflict> entries, Conflict entry) {
+    return entries.stream()
+        .anyMatch(
+            it ->
+                it.reason() == Conflict.Reason.DELETED
+                    && it.position() == entry.position()
+                    && it.losing().sameContent(entry.losing()));
   }
 
   /** The children of an insert that has lost do not pass to a stranger. */
@@ -437,6 +504,10 @@ final class RaceTrial implements AutoCloseable {
         .values()
         .forEach(
             row -> story.append("INSERT INTO %s VALUES(%s);\n".formatted(row.table(), row.text())));
+    for (int id = 1; id <= 3; id++) {
+      story.append(
+          "%d drifts %d\n".formatted(id, cluster.time.millis(id) - cluster.time.millis(0)));
+    }
     steps.forEach(step -> story.append(step).append('\n'));
     for (int id = 1; id <= 3; id++) {
       story

@@ -1,5 +1,6 @@
 package dev.marmot.node.simulation.schema;
 
+import dev.marmot.node.simulation.ApplicationClock;
 import dev.marmot.node.simulation.DurableCopy;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -33,6 +34,9 @@ final class RandomApplication implements AutoCloseable {
 
   private final int node;
   private final Path file;
+
+  /** Each application has its own, so the clocks of a cluster differ. */
+  private final ApplicationClock clock = new ApplicationClock(1);
 
   private final RandomGenerator random;
   private final boolean backfills;
@@ -69,7 +73,7 @@ final class RandomApplication implements AutoCloseable {
   }
 
   private Connection connect() throws SQLException {
-    Connection opened = DriverManager.getConnection("jdbc:sqlite:" + file);
+    Connection opened = clock.install(0, DriverManager.getConnection("jdbc:sqlite:" + file));
     try (Statement statement = opened.createStatement()) {
       statement.execute("PRAGMA journal_mode=WAL");
       statement.execute("PRAGMA synchronous=OFF");

@@ -42,8 +42,10 @@ final class SerialOracle {
    * @param seq of the change log after it
    * @param life tells the rows apart that have had the key
    * @param values that it sets; it adds that of {@code n} in an update
+   * @param old the row that its application has read
    */
-  record Write(long seq, Key key, Verb verb, long life, Map<String, Long> values) {}
+  record Write(
+      long seq, Key key, Verb verb, long life, Map<String, Long> values, Map<String, Long> old) {}
 
   private final List<Deque<Write>> unordered =
       List.of(new ArrayDeque<>(), new ArrayDeque<>(), new ArrayDeque<>());
@@ -54,6 +56,9 @@ final class SerialOracle {
 
   /** By key, the position of the last delete that has removed a row. */
   private final Map<Key, Long> deletedAt = new HashMap<>();
+
+  /** By the values of a column group, when the update was made that has set them. */
+  private final Map<List<Long>, Long> writtenAt = new HashMap<>();
 
   /** Keys whose result may differ, because they were sent as whole rows. */
   final Set<Key> exempt = new HashSet<>();
@@ -84,6 +89,7 @@ final class SerialOracle {
     onlyCounted.clear();
     refused.clear();
     deletedAt.clear();
+    writtenAt.clear();
   }
 
   /** The rows that one server would have. */
@@ -183,14 +189,21 @@ final class SerialOracle {
         replaced.remove(key);
       }
     }
-    covered.forEach(write -> execute(write, deleted, replaced));
+    // All statements that a change set has of one row count as made with the last of them.
+    Map<Key, Long> times = new HashMap<>();
+    changes
+        .rows()
+        .forEach(
+            row -> times.put(new Key(row.table(), row.rowid().orElse(0)), row.writtenMillis()));
+    covered.forEach(
+        write -> execute(write, deleted, replaced, times.getOrDefault(write.key(), 0L)));
   }
 
   /**
    * A statement concerns the row that its application saw, not a later one under the same key. An
    * insert needs a free key, unless it replaces an older row.
    */
-  private void execute(Write write, Set<Long> deleted, Set<Key> replaced) {
+  private void execute(Write write, Set<Long> deleted, Set<Key> replaced, long millis) {
     Map<String, Long> row = rows.get(write.key());
     boolean same = row != null && Long.valueOf(write.life()).equals(row.get("life"));
     if (write.verb() == Verb.INSERT && !deleted.contains(write.life())) {
@@ -202,13 +215,27 @@ final class SerialOracle {
     } else if (write.verb() == Verb.DELETE && same) {
       rows.remove(write.key());
       deletedAt.put(write.key(), state.position() + 1);
-    } else if (write.verb() == Verb.UPDATE && row != null && same) {
+    } else if (write.verb() == Verb.UPDATE && row != null && same && isNewest(write, row, millis)) {
       write
           .values()
           .forEach(
               (column, value) ->
                   row.merge(column, value, (old, now) -> column.equals("n") ? old + now : now));
     }
+  }
+
+  /**
+   * An update yields to a later one of its group that it has not seen. Every value is written once.
+   */
+  private boolean isNewest(Write update, Map<String, Long> row, long millis) {
+    List<String> group = update.values().keySet().stream().filter(it -> !it.equals("n")).toList();
+    List<Long> present = group.stream().map(it -> ContendingApplications.of(row, it)).toList();
+    boolean seen = present.equals(group.stream().map(update.old()::get).toList());
+    if (!seen && writtenAt.getOrDefault(present, 0L) > millis) {
+      return false;
+    }
+    writtenAt.put(List.copyOf(update.values().values()), millis);
+    return true;
   }
 
   static String describe(RowImage row) {

@@ -16,7 +16,28 @@ import java.util.Set;
 
 /** The members as a status shows them. Pure functions. */
 final class MemberStatuses {
+  /** A smaller difference may be an error of measurement. */
+  private static final long CLOCK_NOISE_MILLIS = 2_000;
+
   private MemberStatuses() {}
+
+  /** Of two concurrent writes the newer one wins, so a wrong clock favours or harms its node. */
+  static List<String> clockWarnings(List<MemberStatus> members) {
+    return members.stream()
+        .filter(
+            it ->
+                it.getReachable()
+                    && !it.getWitness()
+                    && Math.abs(it.getClockAheadMillis()) >= CLOCK_NOISE_MILLIS)
+        .map(
+            it ->
+                "the clock of node %d is %d s %s this node's, so the older of two conflicting writes can win; synchronize the clocks, for example with NTP"
+                    .formatted(
+                        it.getNode(),
+                        Math.round(Math.abs(it.getClockAheadMillis()) / 1e3),
+                        it.getClockAheadMillis() > 0 ? "ahead of" : "behind"))
+        .toList();
+  }
 
   /** All members; position and summary are this node's own. */
   static List<MemberStatus> of(

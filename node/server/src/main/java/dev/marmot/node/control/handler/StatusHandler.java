@@ -77,6 +77,9 @@ record StatusHandler(
     reply.addAllMembers(
         MemberStatuses.of(
             config.self(), node.raft(), node.peers(), state.position(), summaries.summary()));
+    if (!state.writers().hasOneWriter()) {
+      reply.addAllWarnings(MemberStatuses.clockWarnings(reply.getMembersList()));
+    }
     reply.setToleratedFailures(MemberStatuses.toleratedFailures(reply.getMembersList()));
     return reply.build();
   }

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.marmot.proto.v1.MemberStatus;
 import dev.marmot.proto.v1.NodeSummary;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -34,5 +36,21 @@ class MemberStatusesTest {
                                 .build())
                     .toList()))
         .isEqualTo(expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1999,false,", "2000,false,2 s ahead of", "-60400,false,60 s behind", "60000,true,"})
+  void clockWarnings(long ahead, boolean witness, @Nullable String expected) {
+    MemberStatus member =
+        MemberStatus.newBuilder()
+            .setNode(2)
+            .setReachable(true)
+            .setWitness(witness)
+            .setClockAheadMillis(ahead)
+            .build();
+
+    assertThat(MemberStatuses.clockWarnings(List.of(member)))
+        .hasSize(expected == null ? 0 : 1)
+        .allMatch(it -> it.startsWith("the clock of node 2 is " + expected));
   }
 }
