@@ -10,13 +10,13 @@ from typing import Callable
 from .. import command, network
 from ..feeding import strict
 from ..migrating.single_writer import print_problems
-from . import backlog, bulk, counters, memory, parents, passwords, restarts, shop, site
+from . import backlog, bulk, counters, lag, memory, parents, passwords, restarts, shop, site
 from .trial import Outcome, Trial
 
 SCENARIOS: dict[str, Callable[[Trial], Outcome]] = {
     "counter": counters.counter, "transfers": counters.transfers, "parents": parents.parents, "shop": shop.shop,
     "site": site.site, "django": passwords.django, "memory": memory.partition, "bulk": bulk.bulk,
-    "backlog": backlog.backlog, "restarts": restarts.restarts}
+    "backlog": backlog.backlog, "lag": lag.lag, "restarts": restarts.restarts}
 
 
 def check(name: str, trial: Trial) -> bool:
@@ -48,6 +48,7 @@ Writes the same rows on all three nodes of a new cluster, while one node after a
   bulk       Django and Sequelize insert {bulk.ROWS:,} rows, up to 1,000 at once; each keeps its key and its parent
   memory     one node rewrites a large table during a partition of --minutes
   backlog    a node returns with {backlog.SIZES[0]:,} rows, then with {backlog.SIZES[1]:,}; prints both times
+  lag        two nodes lag by --rows row writes, and their conflicts end as after a small lag; prints times and memory
   restarts   each node updates its own column of shared rows through restarts, kills, power cuts and
              returns by snapshot, without partitions; no update is lost (needs a C compiler)
 
@@ -56,6 +57,7 @@ Needs Linux, root and iproute2. Exit code 0: no problem was found.""")
     parser.add_argument("--kills", action="store_true", help="also kill Marmot")
     parser.add_argument("--overwrite", action="store_true", help="turn merging off, so that the checks fail")
     parser.add_argument("--minutes", type=float, default=2, help="memory: of the partition (%(default)s)")
+    parser.add_argument("--rows", type=int, default=lag.ROWS, help="lag: how many are written (%(default)s)")
     parser.add_argument("--faults", type=int, default=100, help="restarts: how many (%(default)s)")
     parser.add_argument("--seed", type=int, default=random.randrange(1_000_000),
                         help="restarts: decides the faults and their nodes (a random one)")
@@ -68,6 +70,8 @@ def main() -> None:
     chosen = parser.parse_intermixed_args()
     if chosen.faults < 1:
         parser.error(f"--faults: must be at least 1 (got {chosen.faults})")
+    if chosen.rows <= lag.SMALL:
+        parser.error(f"--rows: must be above {lag.SMALL} (got {chosen.rows})")
     usual = [name for name in SCENARIOS if name != "restarts"]
     names = command.scenarios(parser, chosen.names or usual, SCENARIOS, chosen.dir)
     with command.folder(chosen.dir, "check") as home:

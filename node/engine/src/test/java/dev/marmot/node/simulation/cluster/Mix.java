@@ -21,6 +21,18 @@ record Mix(long seed, Set<Workload> workloads, Set<Fault> faults, Set<String> le
     return new Mix(seed, Workload.draw(random), Fault.draw(random), Set.of());
   }
 
+  /** A third of the schedules have a tiny writer window, and half of those a tiny limit for it. */
+  ProtocolRules rules() {
+    RandomGenerator random = new SplittableRandom(seed).split();
+    ProtocolRules all = ProtocolRules.ALL;
+    boolean tiny = random.nextInt(3) == 0;
+    int window = tiny ? random.nextInt(2, 30) : all.windowKeys();
+    long limit =
+        tiny && random.nextBoolean() ? window * random.nextLong(1, 40) : all.maxWindowKeys();
+    return new ProtocolRules(
+        window, limit, all.pieceBytes(), all.chunkBytes(), leftOut(ProtocolRules.Rule.class));
+  }
+
   Mix without(String rule) {
     Mix mutated = new Mix(seed, workloads, faults, Set.of(rule));
     if (mutated.leftOut(ProtocolRules.Rule.class).isEmpty()

@@ -71,13 +71,7 @@ final class SqliteProcess implements AutoCloseable {
   SqliteProcess(SqliteServer server, Mix mix, RandomGenerator random) {
     id = server.id;
     disk = server;
-    ProtocolRules all = ProtocolRules.ALL;
-    rules =
-        new ProtocolRules(
-            all.windowKeys(),
-            all.pieceBytes(),
-            all.chunkBytes(),
-            mix.leftOut(ProtocolRules.Rule.class));
+    rules = mix.rules();
     store = SqliteReplicaStore.open(server.file, options(server, mix));
 
     interrupted = new Interrupted(server);
