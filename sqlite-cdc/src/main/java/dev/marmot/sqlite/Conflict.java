@@ -13,8 +13,6 @@ import java.util.Optional;
  *     Reason#RENUMBERED} or {@link Reason#ORPHANED}; of the row that has its children, if it is
  *     {@link Reason#DISPLACED}; of the row itself, if it {@linkplain #isByRestore lost to a
  *     restore}
- * @param onlyIfWrittenIn present if the image lost only in case another node wrote it in this
- *     range; a store that can rule that out logs nothing. Never stored
  */
 public record Conflict(
     RowImage losing,
@@ -22,24 +20,12 @@ public record Conflict(
     int winningOrigin,
     long position,
     Reason reason,
-    Optional<RowImage> now,
-    Optional<ForgottenRange> onlyIfWrittenIn) {
+    Optional<RowImage> now) {
   public Conflict {
     // The first counts of an insert are no lost columns.
     if (losing.edit().kind() == Edit.Kind.INSERT && !losing.edit().former().isEmpty()) {
       losing = losing.edited(Edit.INSERT, losing.over());
     }
-  }
-
-  /** An image that is known to have lost. */
-  public Conflict(
-      RowImage losing,
-      int losingOrigin,
-      int winningOrigin,
-      long position,
-      Reason reason,
-      Optional<RowImage> now) {
-    this(losing, losingOrigin, winningOrigin, position, reason, now, Optional.empty());
   }
 
   /** An image that is in no table any more. */
@@ -62,12 +48,7 @@ public record Conflict(
 
   /** An entry of the same writes with another image and reason. */
   public Conflict with(RowImage lost, Reason why) {
-    return new Conflict(lost, losingOrigin, winningOrigin, position, why, now, onlyIfWrittenIn);
-  }
-
-  /** The same entry under another condition. */
-  public Conflict onlyIfWrittenIn(Optional<ForgottenRange> range) {
-    return new Conflict(losing, losingOrigin, winningOrigin, position, reason, now, range);
+    return new Conflict(lost, losingOrigin, winningOrigin, position, why, now);
   }
 
   /** The {@link #now} of an entry whose row was added to the row under this key. */

@@ -1,7 +1,6 @@
 package dev.marmot.sqlite.mirror;
 
 import dev.marmot.sqlite.ChangeSet;
-import dev.marmot.sqlite.ForgottenRange;
 import dev.marmot.sqlite.ProtocolRules;
 import dev.marmot.sqlite.ProtocolRules.Rule;
 import dev.marmot.sqlite.RowImage;
@@ -12,7 +11,6 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
@@ -119,10 +117,6 @@ public record WriterWindow(WriterLog log, long seen) {
   /** Whether {@link #isUnseen} can only mean that the window does not reach back to the base. */
   public boolean isForgotten(ChangeSet changes, RowImage image) {
     return !image.over() && lastWriter(image.keyHash(), changes.origin(), changes.file()) == null;
-  }
-
-  public Optional<ForgottenRange> forgotten(ChangeSet changes, RowImage image) {
-    return Optional.empty();
   }
 
   /**
