@@ -41,6 +41,13 @@ EXPECTED = ["b #: of b", "c #: another c", "home #: of a", "note of used #", "us
 Filler = Callable[[sqlite3.Connection, int], None]
 
 
+def _append(db: sqlite3.Connection, rows: int) -> None:
+    for first in range(0, rows, BATCH):
+        db.execute("WITH s(i) AS (SELECT 1 UNION ALL SELECT i+1 FROM s LIMIT ?) INSERT INTO event SELECT -?-i FROM s",
+                   (min(BATCH, rows - first), first))
+        time.sleep(0.2)
+
+
 def _insert(db: sqlite3.Connection, rows: int) -> None:
     db.executescript(f"""
         BEGIN IMMEDIATE;
@@ -105,15 +112,17 @@ def _lag(trial: Trial, number: str, filler: Filler, rows: int) -> str:
 
 
 def lag(trial: Trial) -> Outcome:
-    """The filler is one transaction of inserts, and then deletes in many."""
+    """The filler is one transaction of inserts, and then deletes in many. A short run only inserts, in many."""
     trial.begin(SCHEMA)
     most = trial.options.rows
     lags: list[tuple[Filler, int]] = [(_delete, SMALL)]
-    for rows in [most // 10, most] if most // 10 > WINDOW else [most]:
-        lags += [(_insert, rows), (_delete, rows)]
+    if most // 10 > WINDOW:
+        lags += [(filler, rows) for rows in (most // 10, most) for filler in (_insert, _delete)]
+    else:
+        lags.append((_append, most))
     problems, small = [], []
     for number, (filler, rows) in enumerate(lags, 1001):
-        name = f"{rows:,} {'inserts' if filler is _insert else 'deletes'}"
+        name = f"{rows:,} {'deletes' if filler is _delete else 'inserts'}"
         took = _lag(trial, str(number), filler, rows)
         results = _results(trial, str(number))
         if rows == SMALL:

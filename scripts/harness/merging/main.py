@@ -53,7 +53,7 @@ Writes the same rows on all three nodes of a new cluster, while one node after a
              returns by snapshot, without partitions; no update is lost (needs a C compiler)
 
 Needs Linux, root and iproute2. Exit code 0: no problem was found.""")
-    parser.add_argument("names", nargs="*", metavar="NAME", help="the scenarios to run (all but restarts)")
+    parser.add_argument("names", nargs="*", metavar="NAME", help="the scenarios to run (all but lag and restarts)")
     parser.add_argument("--kills", action="store_true", help="also kill Marmot")
     parser.add_argument("--overwrite", action="store_true", help="turn merging off, so that the checks fail")
     parser.add_argument("--minutes", type=float, default=2, help="memory: of the partition (%(default)s)")
@@ -72,7 +72,7 @@ def main() -> None:
         parser.error(f"--faults: must be at least 1 (got {chosen.faults})")
     if chosen.rows <= lag.SMALL:
         parser.error(f"--rows: must be above {lag.SMALL} (got {chosen.rows})")
-    usual = [name for name in SCENARIOS if name != "restarts"]
+    usual = [name for name in SCENARIOS if name not in ("lag", "restarts")]
     names = command.scenarios(parser, chosen.names or usual, SCENARIOS, chosen.dir)
     with command.folder(chosen.dir, "check") as home:
         if "django" in names:

@@ -170,7 +170,7 @@ public record WriterWindow(WriterLog log, long seen) {
 
   /**
    * What is remembered of the rows of a change set: an entry for each sort of write, and at least
-   * one.
+   * one unless it only announces a watermark.
    */
   public static List<WriterEntry> entries(
       ChangeSet changes, List<RowImage> rows, long position, int slot) {
@@ -178,7 +178,10 @@ public record WriterWindow(WriterLog log, long seen) {
     for (RowImage row : rows) {
       hashes.computeIfAbsent(Sort.of(row), sort -> LongStream.builder()).add(row.keyHash());
     }
-    if (hashes.isEmpty()) {
+    // A mere watermark must not make the other origins' change sets contended.
+    boolean onlyAnnounces =
+        changes.watermark().isPresent() && changes.rows().isEmpty() && changes.schema().isEmpty();
+    if (hashes.isEmpty() && !onlyAnnounces) {
       hashes.put(Sort.OTHER, LongStream.builder());
     }
     List<WriterEntry> entries = new ArrayList<>(hashes.size());

@@ -62,6 +62,9 @@ final class WatermarksTest {
     cluster.rest();
 
     assertThat(span()).isLessThan(4 * WINDOW);
+    assertThat(cluster.node(1).store().writers().from(start(1)))
+        .as("a watermark is no write")
+        .allMatch(it -> it.isWatermark() || it.origin() == 1);
     assertThat(cluster.node(1).applier().state().position()).isEqualTo(position);
     assertThat(List.of(start(2), start(3))).containsOnly(start(1));
   }
