@@ -324,11 +324,31 @@ public final class Decider {
     }
     RowImage result = one.result().content();
     boolean changes = one.effect() != Effect.DROPPED && !Change.same(result, Outcomes.ordered(one));
-    Optional<Change> change = changes ? Optional.of(add(one, result)) : Optional.empty();
-    if (changes) {
+    Optional<Change> change = yieldReferences(one);
+    if (changes && change.isEmpty()) {
+      change = Optional.of(add(one, result));
       updatedRows.decide(one, change.get(), gone);
     }
     outcomes.add(one, change, written.keyHash() == image.keyHash());
+  }
+
+  /**
+   * A reference or referenced value that loses to a newer write counts as undone, so that the
+   * origin's other rows find their way. Empty if none loses.
+   */
+  private Optional<Change> yieldReferences(Resolution one) {
+    RowImage ordered = Outcomes.ordered(one);
+    if (one.losses().stream().noneMatch(outcomes::isOutdated)
+        || draft.fit().formerly(ordered).isPresent()) {
+      return Optional.empty();
+    }
+    RowImage wanted = RowPatches.apply(ordered, one.sent());
+    if (!history.matters(wanted, one.result())) {
+      return Optional.empty();
+    }
+    Change change = add(one, wanted);
+    draft.set(change, one.result().content());
+    return Optional.of(checked(change));
   }
 
   /** A patch that changes a UNIQUE value brings its own row back instead. */
@@ -404,17 +424,21 @@ public final class Decider {
             && !ordered.sameContent(row)
             && (taken ? !isUpdate(image, ordered) : image.reusesKey());
     if (ordered.tombstone() || another || draft.fit().formerly(ordered).isPresent()) {
-      Change change = checked(draft.fit().add(row.keyOnly(), row, Change.Source.WRITE));
-      draft.inserted(change, one.sent());
-      outcomes.add(taken ? one.withoutLosses() : one, Optional.of(change), true);
-      return Optional.of(change);
+      Change created = checked(draft.fit().add(row.keyOnly(), row, Change.Source.WRITE));
+      draft.inserted(created, one.sent());
+      outcomes.add(taken ? one.withoutLosses() : one, Optional.of(created), true);
+      return Optional.of(created);
     }
     if (taken && states.isOlder(row, ordered) && !ordered.sameContent(row)) {
       outcomes.joins(row);
       one = resolver.outdated(one);
       row = ordered;
     }
-    outcomes.add(one, Optional.of(add(one, row)), true); // REPLACE is an update
+    Optional<Change> change = yieldReferences(one);
+    outcomes.add(
+        one,
+        change.isPresent() ? change : Optional.of(add(one, row)),
+        true); // REPLACE is an update
     return Optional.empty();
   }
 

@@ -186,7 +186,7 @@ final class Outcomes {
   private void logLosses(Sent row) {
     for (Conflict entry : row.losses()) {
       Change change = row.change().orElse(null);
-      if (change == null || (entry.reason() == Reason.OVERWRITTEN && isOwn(entry))) {
+      if (change == null || isOutdated(entry)) {
         conflicts.add(entry);
       } else if (entry.reason() == Reason.UNDONE) {
         draft.entries(change).merge(Reason.UNDONE, entry, Draft::united);
@@ -199,9 +199,11 @@ final class Outcomes {
   }
 
   /** The change set's own values have lost to newer ones, whatever becomes of its row. */
-  private boolean isOwn(Conflict entry) {
+  boolean isOutdated(Conflict entry) {
     int origin = draft.applying().changes().origin();
-    return entry.losingOrigin() == origin && entry.winningOrigin() != origin;
+    return entry.reason() == Reason.OVERWRITTEN
+        && entry.losingOrigin() == origin
+        && entry.winningOrigin() != origin;
   }
 
   private static Optional<Conflict> overwritten(Conflict entry, Change change) {

@@ -415,7 +415,8 @@ public final class RowHistory {
     }
   }
 
-  private boolean matters(RowImage before, RowImage after) {
+  /** Whether the two differ in a key, a reference or a referenced value. */
+  boolean matters(RowImage before, RowImage after) {
     if (before.tombstone() || after.tombstone()) {
       return !before.tombstone();
     }
