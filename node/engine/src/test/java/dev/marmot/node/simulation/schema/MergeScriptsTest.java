@@ -83,6 +83,7 @@ final class MergeScriptsTest {
     read("/row-rules.txt", scripts);
     read("/claim-rules.txt", scripts);
     read("/time-rules.txt", scripts);
+    read("/size-rules.txt", scripts);
     read("/migration-rules.txt", scripts);
     return scripts;
   }
@@ -146,6 +147,10 @@ final class MergeScriptsTest {
         .map(Map.Entry::getValue);
   }
 
+  private static MigratingNode withHeap(MigratingNode node, List<String> script) {
+    return script.contains("parts") ? node.withHistoryBytes(0) : node;
+  }
+
   private static MigratingNode withKeys(MigratingNode node, List<String> script) {
     if (script.contains("small blocks")) {
       return node.withKeyBlocks(
@@ -169,9 +174,9 @@ final class MergeScriptsTest {
             SCHEMA,
             new Random(1),
             node ->
-                withKeys(node, script)
+                withHeap(withKeys(node, script), script)
                     .without(ofRows)
-                    .withWholeTransactions()
+                    .withParts(script.contains("parts") ? 2 : MigratingNode.MANY_ROWS)
                     .withMerging(policy, leftOut)
                     .sendingAs(new FormerSender(() -> lagging.contains(node.id))))) {
 
@@ -200,7 +205,7 @@ final class MergeScriptsTest {
   private void play(MergingCluster cluster, String line) throws Exception {
     String[] words = line.split(" ", 3);
     switch (words[0]) {
-      case "rest", "feed", "restored", "blocks", "small", "tiny", "fixed", "cascading" ->
+      case "rest", "feed", "restored", "blocks", "small", "tiny", "fixed", "cascading", "parts" ->
           cluster.rest();
 
       case "mirror" -> losesMirror = true;

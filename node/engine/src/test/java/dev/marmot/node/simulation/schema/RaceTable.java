@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import java.util.function.Supplier;
 
 /**
  * A generated table and the statements that applications run on it. Column {@code born} never
@@ -11,6 +12,8 @@ import java.util.Random;
  *
  * @param parent the table that column {@code ref} references, which may be this one; or empty
  * @param target the column there
+ * @param rich whether rows are also replaced, and references and indexes can be unusual
+ * @param link how column {@code live} takes part in references
  * @param counts whether column {@code n} is a declared counter, which changes what triggers log
  */
 record RaceTable(
@@ -19,6 +22,8 @@ record RaceTable(
     String parent,
     String target,
     boolean uniqueCode,
+    boolean rich,
+    Link link,
     boolean counts,
     String sql) {
   enum Key {
@@ -27,6 +32,19 @@ record RaceTable(
     /** The reference is part of the key. */
     COMPOSITE
   }
+
+  /**
+   * References of two columns.
+   *
+   * @param offered whether others can reference {@code (id, live)} of this table
+   * @param used whether this table's reference is {@code (ref, live)}
+   */
+  record Link(boolean offered, boolean used) {}
+
+  static final String COLUMNS = "id, ref, code, place, live, n, note, born";
+
+  /** It cannot be computed for one pair of values, which a merge can bring together. */
+  private static final String PARTIAL_FUNCTION = "(abs(-9223372036854775807 - (live AND place=3)))";
 
   private static final List<String> ON_DELETE =
       List.of("NO ACTION", "RESTRICT", "CASCADE", "CASCADE", "SET NULL", "SET DEFAULT");
@@ -46,7 +64,7 @@ record RaceTable(
     return choices.get(random.nextInt(choices.size()));
   }
 
-  static RaceTable generate(Random random, List<RaceTable> earlier) {
+  static RaceTable generate(Random random, List<RaceTable> earlier, boolean rich) {
     String name = "t" + earlier.size();
     boolean uniqueCode = random.nextBoolean();
     List<RaceTable> parents =
@@ -64,19 +82,30 @@ record RaceTable(
             : other.uniqueCode() && (other.key() == Key.COMPOSITE || random.nextInt(3) == 0);
     String target = byValue ? "code" : "id";
     String type = byValue || (other == null ? key : other.key()) == Key.TEXT ? "TEXT" : "INT";
-    String reference =
+    Link link =
+        new Link(
+            rich && key != Key.COMPOSITE && random.nextInt(3) == 0,
+            other != null && other.link().offered() && !byValue);
+    String column = other != null && random.nextBoolean() ? "NOT NULL DEFAULT 1" : "DEFAULT 1";
+    String actions =
         parent.isEmpty()
-            ? "DEFAULT 1"
-            : "%s DEFAULT 1 REFERENCES %s(%s) ON DELETE %s ON UPDATE %s"
+            ? ""
+            : " ON DELETE %s ON UPDATE %s"
                 .formatted(
-                    other != null && random.nextBoolean() ? "NOT NULL" : "",
-                    parent,
-                    target,
                     any(random, ON_DELETE),
                     any(random, List.of("CASCADE", "CASCADE", "NO ACTION")));
+    String reference =
+        parent.isEmpty() || link.used()
+            ? column
+            : "%s REFERENCES %s(%s)%s".formatted(column, parent, target, actions);
+    String constraints =
+        (link.offered() ? ", UNIQUE(id, live)" : "")
+            + (link.used()
+                ? ", FOREIGN KEY(ref, live) REFERENCES %s(id, live)%s".formatted(parent, actions)
+                : "");
     StringBuilder sql =
         new StringBuilder(
-            "CREATE TABLE %s(id %s, ref %s %s, code TEXT %s, place INT, live INT, n INT, note, born INT%s"
+            "CREATE TABLE %s(id %s, ref %s %s, code TEXT %s, place INT, live INT, n INT, note, born INT%s%s"
                 .formatted(
                     name,
                     key == Key.INTEGER
@@ -85,13 +114,17 @@ record RaceTable(
                     type,
                     reference,
                     uniqueCode ? "UNIQUE" : "",
+                    constraints,
                     key == Key.COMPOSITE ? ", PRIMARY KEY(ref, id)) WITHOUT ROWID;\n" : ");\n"));
     for (int i = random.nextInt(3); i > 0; i--) {
       sql.append(
           "CREATE UNIQUE INDEX %1$s_%2$d ON %1$s%3$s;\n".formatted(name, i, any(random, INDEXES)));
     }
+    if (rich && random.nextInt(5) == 0) {
+      sql.append("CREATE INDEX %1$s_f ON %1$s%2$s;\n".formatted(name, PARTIAL_FUNCTION));
+    }
     return new RaceTable(
-        name, key, parent, target, uniqueCode, random.nextInt(4) > 0, sql.toString());
+        name, key, parent, target, uniqueCode, rich, link, random.nextInt(4) > 0, sql.toString());
   }
 
   /**
@@ -118,12 +151,17 @@ record RaceTable(
   }
 
   private String insert(Random random, Choices choices, String id) {
-    return "INSERT INTO %s VALUES(%s, %s, %s, %d, %d, 0, NULL, %d)"
+    return insert(random, choices, id, () -> code(random));
+  }
+
+  private String insert(Random random, Choices choices, String id, Supplier<String> code) {
+    return "INSERT INTO %s(%s) VALUES(%s, %s, %s, %d, %d, 0, NULL, %d)"
         .formatted(
             name,
+            COLUMNS,
             id,
             reference(random, choices),
-            code(random),
+            code.get(),
             random.nextInt(VALUES),
             random.nextInt(2),
             choices.born());
@@ -140,6 +178,20 @@ record RaceTable(
 
   private static String code(Random random) {
     return "'%c'".formatted((random.nextInt(6) == 0 ? 'A' : 'a') + random.nextInt(VALUES));
+  }
+
+  /** A schema change, perhaps with a backfill. No two have the same number. */
+  String migrate(Random random, long number) {
+    String add = "ALTER TABLE %s ADD COLUMN c%d".formatted(name, number);
+    return any(
+        random,
+        List.of(
+            add,
+            add + " INT NOT NULL DEFAULT 7",
+            add + "; UPDATE %s SET c%d=born".formatted(name, number),
+            "CREATE INDEX %1$s_%2$d ON %1$s(place)".formatted(name, number),
+            "CREATE UNIQUE INDEX %1$s_%2$d ON %1$s%3$s"
+                .formatted(name, number, any(random, INDEXES))));
   }
 
   /** Statements for one transaction, which a constraint may refuse. */
@@ -164,12 +216,21 @@ record RaceTable(
     if (!set.isEmpty()) {
       return "UPDATE %s SET %s, n=n+1 WHERE born=%s".formatted(name, set, row);
     }
-    return switch (random.nextInt(12)) {
+    return switch (random.nextInt(rich ? 14 : 12)) {
       case 0, 1, 2 -> rotate(random, choices, "place");
       case 3 -> rotate(random, choices, "code");
       case 4, 5, 6 -> insert(random, choices);
       case 7, 8 -> "DELETE FROM %s WHERE born=%s".formatted(name, row);
       case 9 -> rotate(random, choices, "id");
+      case 12 ->
+          "REPLACE INTO %1$s(%2$s) SELECT id, ref, code, place, live, n, %3$d, born FROM %1$s WHERE born=%4$s"
+              .formatted(name, COLUMNS, choices.born(), row);
+      case 13 ->
+          passKey(
+              row,
+              "DELETE FROM " + name,
+              insert(
+                  random, choices, String.valueOf(choices.born()), () -> "(SELECT code FROM old)"));
       case 10 ->
           passKey(
               row,
@@ -183,9 +244,9 @@ record RaceTable(
     };
   }
 
-  /** A row gives up its key, and another one gets it. */
+  /** A row gives up its key or its code, and another one gets that. */
   private String passKey(String row, String leave, String take) {
-    return "CREATE TEMP TABLE old AS SELECT id FROM %1$s WHERE born=%2$s; %3$s WHERE born=%2$s; %4$s; DROP TABLE old"
+    return "CREATE TEMP TABLE old AS SELECT id, code FROM %1$s WHERE born=%2$s; %3$s WHERE born=%2$s; %4$s; DROP TABLE old"
         .formatted(name, row, leave, take);
   }
 

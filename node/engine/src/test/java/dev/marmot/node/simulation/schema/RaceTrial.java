@@ -1,13 +1,15 @@
 package dev.marmot.node.simulation.schema;
 
+import static dev.marmot.node.simulation.schema.RaceValues.text;
+
 import com.google.common.base.Throwables;
 import com.google.common.collect.HashMultimap;
 import com.google.common.collect.SetMultimap;
 import com.google.common.collect.Sets;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import dev.marmot.sqlite.Conflict;
+import dev.marmot.sqlite.ProtocolRules;
 import dev.marmot.sqlite.RowImage;
-import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.file.db.SqliteError;
 import dev.marmot.sqlite.file.db.Statements;
 import java.nio.file.Path;
@@ -46,6 +48,13 @@ final class RaceTrial implements AutoCloseable {
 
   private final Random random;
   private final String policy;
+
+  /** Whether it has tiny limits, schema changes and unusual tables. */
+  private final boolean rich;
+
+  private final Limits limits;
+  private RaceValues values;
+  private boolean migrated;
   private final MergingCluster cluster;
 
   private long born = 1;
@@ -86,6 +95,26 @@ final class RaceTrial implements AutoCloseable {
     }
   }
 
+  /**
+   * @param historyBytes heap for key histories and for the collections of a decision
+   */
+  private record Limits(int partRows, int windowKeys, long historyBytes) {
+    static final Limits LARGE = new Limits(MigratingNode.MANY_ROWS, 100_000, 32 << 20);
+
+    static Limits draw(Random random) {
+      return new Limits(
+          RaceTable.any(random, List.of(2, 2, 3, LARGE.partRows)),
+          RaceTable.any(random, List.of(1, 5, 5, LARGE.windowKeys)),
+          RaceTable.any(random, List.of(0L, 2_000L, 20_000L, LARGE.historyBytes)));
+    }
+
+    MigratingNode of(MigratingNode node) {
+      return node.withParts(partRows)
+          .withWindow(windowKeys, ProtocolRules.ALL.maxWindowKeys())
+          .withHistoryBytes(historyBytes);
+    }
+  }
+
   private record Row(String table, String text, long counter, String parent, Version version) {}
 
   /** The two columns of a row that no constraint uses, so that no undo concerns them. */
@@ -94,8 +123,9 @@ final class RaceTrial implements AutoCloseable {
   RaceTrial(Path place, long seed) throws SQLException {
     this.random = new Random(new SplittableRandom(seed).nextLong());
 
+    rich = seed % 9 != 0;
     for (int i = 1 + random.nextInt(3); i > 0; i--) {
-      tables.add(RaceTable.generate(random, tables));
+      tables.add(RaceTable.generate(random, tables, rich));
     }
     if (seed % 3 == 2) {
       whole.put(RaceTable.any(random, tables).name(), "overwrite");
@@ -113,15 +143,17 @@ final class RaceTrial implements AutoCloseable {
                 Stream.of("keep *").filter(it -> seed % 8 == 1))
             .flatMap(rules -> rules)
             .collect(Collectors.joining("; "));
+    limits = rich ? Limits.draw(random) : Limits.LARGE;
     cluster =
         new MergingCluster(
             place,
             schema(),
             random,
             node ->
-                (seed % 4 == 0 ? node : node.withKeyBlocks())
-                    .withWholeTransactions()
+                limits
+                    .of(seed % 4 == 0 ? node : node.withKeyBlocks())
                     .withMerging(policy, Set.of()));
+    values = new RaceValues(tables, cluster.file(1));
     if (seed % 2 == 1) {
       cluster.skewClocks(new Random(seed));
     }
@@ -145,7 +177,9 @@ final class RaceTrial implements AutoCloseable {
     fill();
     Map<String, Row> before = rows(cluster.file(1));
     long start = cluster.node(1).store().state().position();
+    values = new RaceValues(tables, cluster.file(1));
     steps.clear();
+    migrated = false;
     inserted.clear();
     deleted.clear();
     increments.clear();
@@ -194,7 +228,9 @@ final class RaceTrial implements AutoCloseable {
   private void step(int id) throws SQLException {
     MigratingNode node = cluster.node(id);
     int choice = random.nextInt(100);
-    if (choice < 45) {
+    if (choice == 0 && rich) {
+      migrate(id);
+    } else if (choice < 45) {
       write(id);
     } else if (choice < 68) {
       steps.add(id + " sends");
@@ -218,8 +254,17 @@ final class RaceTrial implements AutoCloseable {
       steps.add(id + " applies");
       long logged = node.store().newestSeq();
       node.catchUp();
-      expect(node.store().newestSeq() == logged, "a write of Marmot's own", id);
+      // A schema change is logged, and has pending rows resent in its columns.
+      expect(migrated || node.store().newestSeq() == logged, "a write of Marmot's own", id);
       expect(orphans(cluster.file(id)).isEmpty(), "an orphan in a file", id);
+    }
+  }
+
+  private void migrate(int id) throws SQLException {
+    String sql = RaceTable.any(random, tables).migrate(random, born++);
+    if (commit(id, sql)) {
+      migrated = true;
+      steps.add(id + " runs BEGIN; " + sql + "; COMMIT");
     }
   }
 
@@ -255,7 +300,9 @@ final class RaceTrial implements AutoCloseable {
       sql += (sql.isEmpty() ? "" : "; ") + one;
     }
     long millis = cluster.time.millis(id);
+    Set<RaceValues.Value> former = values.read(cluster.file(id));
     if (commit(id, sql)) {
+      values.committed(former, values.read(cluster.file(id)));
       steps.add(id + " runs BEGIN; " + sql + "; COMMIT");
       Map<String, Row> after = rows(cluster.file(id));
       before.keySet().stream().filter(it -> !after.containsKey(it)).forEach(deleted::add);
@@ -289,14 +336,15 @@ final class RaceTrial implements AutoCloseable {
     return rows.values().stream().map(Row::version).collect(Collectors.toSet());
   }
 
-  /** False if a constraint refuses it. */
+  /** False if a constraint or an index's expression refuses it. */
   @CanIgnoreReturnValue
   private boolean commit(int id, String sql) throws SQLException {
     try {
       Shop.execute(cluster.file(id), "BEGIN; " + sql + "; COMMIT");
       return true;
     } catch (SQLException e) {
-      if (!SqliteError.breaksConstraint(e)) {
+      if (!SqliteError.breaksConstraint(e)
+          && !String.valueOf(e.getMessage()).contains("integer overflow")) {
         throw e;
       }
       Shop.execute(cluster.file(id), "ROLLBACK");
@@ -310,7 +358,11 @@ final class RaceTrial implements AutoCloseable {
       String parent =
           table.parent().isEmpty()
               ? "NULL"
-              : "(SELECT born FROM %s WHERE %s=c.ref)".formatted(table.parent(), table.target());
+              : "(SELECT born FROM %s WHERE %s=c.ref%s)"
+                  .formatted(
+                      table.parent(),
+                      table.target(),
+                      table.link().used() ? " AND live=c.live" : "");
       for (List<String> row :
           Shop.read(
               file,
@@ -362,6 +414,7 @@ final class RaceTrial implements AutoCloseable {
               "a wrong counter",
               name + " lacks " + (sum - row.counter()));
         });
+    judgeValues(entries);
     judgeFirstClaims(after, entries);
     judgeNotes(after, entries);
     judgeWholeRows(versions(before), versions(after), entries);
@@ -381,8 +434,11 @@ final class RaceTrial implements AutoCloseable {
                 || notes.mayLose(name, note, whole.containsKey(entry.losing().table())),
             "a note overwritten by no newer write",
             name);
+        // The entry of a whole row names the node that wrote any of its columns last.
         expect(
-            whole.containsKey(entry.losing().table()) || notes.mayBeOf(note, entry.losingOrigin()),
+            whole.containsKey(entry.losing().table())
+                || entry.lostColumns().isEmpty()
+                || notes.mayBeOf(note, entry.losingOrigin()),
             "a note logged under another node",
             name);
       }
@@ -410,6 +466,15 @@ final class RaceTrial implements AutoCloseable {
                 it.reason() == Conflict.Reason.DELETED
                     && it.position() == entry.position()
                     && it.losing().sameContent(entry.losing()));
+  }
+
+  /** Marmot invents no value, and every write that has lost is in the log. */
+  private void judgeValues(List<Conflict> entries) throws SQLException {
+    Set<RaceValues.Value> after = values.read(cluster.file(1));
+    expect(values.invented(after).isEmpty(), "an invented value", values.invented(after));
+    for (RaceValues.Value lost : values.lost(after, entries)) {
+      expect(isDisposable(lost.table()), "a write lost without an entry", lost);
+    }
   }
 
   /** The children of an insert that has lost do not pass to a stranger. */
@@ -456,11 +521,6 @@ final class RaceTrial implements AutoCloseable {
         && text(image, "n").equals(String.valueOf(version.counter()));
   }
 
-  private static String text(RowImage image, String column) {
-    SqliteValue value = image.values().get(image.shape().columns().indexOf(column));
-    return value instanceof SqliteValue.Int number ? String.valueOf(number.value()) : "NULL";
-  }
-
   private List<Conflict> newEntries() {
     return cluster.entries().stream()
         .filter(it -> !earlier.contains(MergingCluster.identity(it)))
@@ -499,7 +559,8 @@ final class RaceTrial implements AutoCloseable {
 
   /** In the words of {@code merge-rules.txt}, with what each node has in the end. */
   private String story(Map<String, Row> before, long start) throws SQLException {
-    StringBuilder story = new StringBuilder(schema() + "1 declares " + policy + "\n");
+    StringBuilder story =
+        new StringBuilder(limits + "\n" + schema() + "1 declares " + policy + "\n");
     before
         .values()
         .forEach(
