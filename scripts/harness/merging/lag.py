@@ -3,8 +3,6 @@ import sqlite3
 import time
 from typing import Any, Callable
 
-from ..network import CabledNode
-from ..node import wait
 from .trial import Outcome, Trial, application, values
 
 ROWS = 3_000_000
@@ -12,7 +10,6 @@ WINDOW = 100_000  # row writes that a node remembers in any case
 SMALL = 100
 BATCH = 10_000  # rows in a transaction
 EVENTS_PER_NOTE = 100  # the notes are in a table of the conflicts
-LIMIT = 900  # seconds
 SCHEMA = """
 CREATE TABLE account(email TEXT UNIQUE, name TEXT PRIMARY KEY NOT NULL, lag INT);
 CREATE TABLE page(slug TEXT PRIMARY KEY NOT NULL, body TEXT, lag INT);
@@ -64,15 +61,6 @@ def _delete(db: sqlite3.Connection, rows: int) -> None:
         time.sleep(0.05)
 
 
-def _await_sent(node: CabledNode) -> None:
-    def sent() -> bool:
-        try:
-            return bool(node.ask("/api/v1/position", 30))
-        except OSError:
-            return not node.alive
-    wait(sent, f"the commits of {node.name}", LIMIT)
-
-
 def _results(trial: Trial, number: str) -> list[str]:
     """The rows and the conflict entries of one lag, without its number."""
     rows = sorted(row[0] for query in ROWS_AFTER for row in trial.read(query.replace("#", number)))
@@ -94,19 +82,16 @@ def _lag(trial: Trial, number: str, filler: Filler, rows: int) -> str:
         second.executescript(UNCOMMITTED.replace("#", number))
         for statement in HEALTHY:
             first.execute(statement.replace("#", number))
-            _await_sent(healthy)
+            trial.await_sent(healthy)
         begun = time.monotonic()
         filler(first, rows)
-        _await_sent(healthy)
+        trial.await_sent(healthy)
         first.execute("UPDATE account SET lag=? WHERE name='filler'", (-int(number),))  # ends the bulk's position
-        _await_sent(healthy)
+        trial.await_sent(healthy)
         written = time.monotonic()
         second.execute("COMMIT")
     away.start()
-    wait(lambda: not all(node.alive for node in trial.nodes) or all(node.barrier(20) for node in trial.nodes),
-         "the lagging nodes", LIMIT)
-    if ended := [node.name for node in trial.nodes if not node.alive]:
-        raise RuntimeError(f"{', '.join(ended)} exited during a lag of {rows:,} rows")
+    trial.await_applied(f"a lag of {rows:,} rows")
     return (f"{written - begun:.0f} s, then {time.monotonic() - written:.0f} s to catch up, at most"
             f" {max(node.memory('VmHWM') for node in trial.nodes):.0f} MiB")
 

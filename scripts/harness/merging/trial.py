@@ -14,8 +14,10 @@ from typing import Any, Callable, Iterator, TypeVar
 from ..cluster import Cluster, introduce
 from ..migrating import contents, single_writer
 from ..network import CabledNode, ip
+from ..node import wait as wait_until
 
 SETTLE_LIMIT = 180  # seconds
+BULK_LIMIT = 1_800  # seconds for millions of rows
 FAULT = 3  # seconds of each fault
 CALM = 4  # seconds after it
 
@@ -111,6 +113,22 @@ class Trial(Cluster):
         """Returns when every node has applied everything."""
         if problems := single_writer.settle(self.nodes, SETTLE_LIMIT):
             raise RuntimeError(problems[0])
+
+    def await_sent(self, node: CabledNode) -> None:
+        """Returns when the node's commits are in the order log, or it has exited."""
+        def sent() -> bool:
+            try:
+                return bool(node.ask("/api/v1/position", 30))
+            except OSError:
+                return not node.alive
+        wait_until(sent, f"the commits of {node.name}", BULK_LIMIT)
+
+    def await_applied(self, what: str) -> None:
+        """Like settle, for very many rows. Fails at once if a node exits, as it does when its heap is full."""
+        wait_until(lambda: not all(node.alive for node in self.nodes) or all(node.barrier(20) for node in self.nodes),
+                   what, BULK_LIMIT)
+        if ended := [node.name for node in self.nodes if not node.alive]:
+            raise RuntimeError(f"{', '.join(ended)} exited during {what}")
 
     def read(self, query: str) -> list[Any]:
         """On node 1."""

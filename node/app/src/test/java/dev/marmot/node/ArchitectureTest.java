@@ -252,7 +252,8 @@ class ArchitectureTest {
                             .anyMatch(d -> d.getTargetClass().isEquivalentTo(FileChannel.class)))
                 .map(JavaClass::getSimpleName))
         .as(
-            "the WAL is forced to disk, read and mapped, a file beside the database is locked, and a database that is given up is left to others")
-        .isSubsetOf("WalSync", "WalFrames", "TruncationMark", "DatabaseLock", "FormerLog");
+            "the WAL is forced to disk, read and mapped, a file beside the database is locked, a database that is given up is left to others, and a temporary file is mapped")
+        .isSubsetOf(
+            "WalSync", "WalFrames", "TruncationMark", "DatabaseLock", "FormerLog", "ScratchFile");
   }
 }

@@ -6,7 +6,6 @@ import dev.marmot.sqlite.CapturedChanges;
 import dev.marmot.sqlite.LogRow;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
-import dev.marmot.sqlite.capture.CaptureTable.Changed;
 import dev.marmot.sqlite.capture.LaterParts.Captured;
 import dev.marmot.sqlite.capture.patch.BeforeImages;
 import dev.marmot.sqlite.capture.patch.LogView;
@@ -320,9 +319,7 @@ public final class CaptureSide implements AutoCloseable {
     ownerships.begin();
     kept = keptAway.any();
 
-    List<Changed> changed = laterParts.scratch().list(tail.changed().values().stream());
-    TailRows rows =
-        new TailRows(tail, changed, kept ? keptAway : null, keys.begin(), heldBack.any());
+    TailRows rows = new TailRows(tail, kept ? keptAway : null, keys.begin(), heldBack.any());
     TailRows.Part part = rows.next(limits);
     large = decidedAsOne && part.cut();
     if (large) {

@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.capture;
 
+import com.google.common.collect.Iterators;
 import dev.marmot.sqlite.CaptureLimits;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
@@ -9,6 +10,7 @@ import dev.marmot.sqlite.file.kept.KeptAway;
 import dev.marmot.sqlite.file.table.RowReader.StoredRow;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -18,12 +20,16 @@ import org.jspecify.annotations.Nullable;
  * read transaction of one capture.
  */
 final class TailRows {
+  /** The keys of a large transaction are on disk, so they are read a page at a time. */
+  private static final int PAGE_KEYS = 1_000;
+
   private final LogTail tail;
-  private final List<Changed> keys;
-  private final ChangedRows stored;
+  private final Iterator<List<Changed>> pages;
   private final @Nullable KeptAway keptAway;
   private final boolean withRowids;
   private final boolean anyHeldBack;
+  private List<Changed> keys = List.of();
+  private ChangedRows stored = new ChangedRows(keys);
   private int next;
   private Optional<OversizedWrite> lastOversized = Optional.empty();
 
@@ -38,15 +44,11 @@ final class TailRows {
   /**
    * @param keptAway null if the file has taken all rows up to its position
    */
-  TailRows(
-      LogTail tail,
-      List<Changed> keys,
-      @Nullable KeptAway keptAway,
-      boolean withRowids,
-      boolean anyHeldBack) {
+  TailRows(LogTail tail, @Nullable KeptAway keptAway, boolean withRowids, boolean anyHeldBack) {
     this.tail = tail;
-    this.keys = keys;
-    this.stored = new ChangedRows(keys);
+    this.pages =
+        Iterators.partition(
+            tail.changed().values().iterator(), Math.clamp(tail.changed().size(), 1, PAGE_KEYS));
     this.keptAway = keptAway;
     this.withRowids = withRowids;
     this.anyHeldBack = anyHeldBack;
@@ -58,14 +60,14 @@ final class TailRows {
   }
 
   Part next(CaptureLimits limits) throws SQLException {
-    List<RowImage> rows = new ArrayList<>(Math.min(keys.size() - next, limits.rows()));
+    List<RowImage> rows = new ArrayList<>(Math.min(tail.changed().size(), limits.rows()));
     HeldBack.Notes notes = new HeldBack.Notes();
     int most = tail.fits() ? limits.rows() : limits.part();
     long bytes = 0;
     long maxSeq = 0;
     long cost = 0;
 
-    for (; next < keys.size(); next++) {
+    for (; hasKey(); next++) {
       Changed changed = keys.get(next);
       RowKey key = changed.rowKey();
       StoredRow row = stored.at(next);
@@ -100,6 +102,15 @@ final class TailRows {
       }
     }
     return new Part(rows, tail.newest(), false, notes);
+  }
+
+  private boolean hasKey() {
+    if (next == keys.size() && pages.hasNext()) {
+      keys = pages.next();
+      stored = new ChangedRows(keys);
+      next = 0;
+    }
+    return next < keys.size();
   }
 
   private static HeldBack.Entry heldBack(Changed changed, long bytes) {
