@@ -32,7 +32,8 @@ RACES = {
         TEAMS, "UPDATE @_team SET name='green'", "UPDATE @_team SET name='blue'",
         "SELECT count(*) FROM @ JOIN @_team ON name=team WHERE name='green'"),
     "import": Race(
-        """CREATE TABLE @_customer(id INTEGER PRIMARY KEY, code TEXT UNIQUE); INSERT INTO @_customer VALUES(1, 'former');
+        """CREATE TABLE @_customer(id INTEGER PRIMARY KEY, code TEXT UNIQUE);
+        INSERT INTO @_customer VALUES(1, 'former');
         CREATE TABLE @(id TEXT PRIMARY KEY NOT NULL,
                        customer TEXT NOT NULL REFERENCES @_customer(code) DEFERRABLE INITIALLY DEFERRED);
         CREATE INDEX @_by_customer ON @(customer)""",

@@ -65,7 +65,7 @@ final class WriterLogTest {
     WriterLog log = open(0);
     announce(log, 2, -1);
     announce(log, 3, 0);
-    for (int i = 0; i < 10; i++) {
+    for (long i = 0; i < 10; i++) {
       write(log, 1, 10 * i, 10 * i + 10);
     }
     assertThat(log.start()).isZero();
@@ -87,7 +87,7 @@ final class WriterLogTest {
     rules = new ProtocolRules(1_000, 1_000_000, 0, 0, Set.of());
     WriterLog log = open(0);
     announce(log, 3, -1);
-    for (int i = 0; i < 30; i++) {
+    for (long i = 0; i < 30; i++) {
       write(log, 1, 10_000 * i, 10_000 * i + 10_000);
     }
     announce(log, 2, position);

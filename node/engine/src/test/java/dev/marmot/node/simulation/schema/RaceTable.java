@@ -116,6 +116,13 @@ record RaceTable(
                     uniqueCode ? "UNIQUE" : "",
                     constraints,
                     key == Key.COMPOSITE ? ", PRIMARY KEY(ref, id)) WITHOUT ROWID;\n" : ");\n"));
+    sql.append(indexes(random, name, rich));
+    return new RaceTable(
+        name, key, parent, target, uniqueCode, rich, link, random.nextInt(4) > 0, sql.toString());
+  }
+
+  private static String indexes(Random random, String name, boolean rich) {
+    StringBuilder sql = new StringBuilder();
     for (int i = random.nextInt(3); i > 0; i--) {
       sql.append(
           "CREATE UNIQUE INDEX %1$s_%2$d ON %1$s%3$s;\n".formatted(name, i, any(random, INDEXES)));
@@ -123,8 +130,7 @@ record RaceTable(
     if (rich && random.nextInt(5) == 0) {
       sql.append("CREATE INDEX %1$s_f ON %1$s%2$s;\n".formatted(name, PARTIAL_FUNCTION));
     }
-    return new RaceTable(
-        name, key, parent, target, uniqueCode, rich, link, random.nextInt(4) > 0, sql.toString());
+    return sql.toString();
   }
 
   /**
