@@ -136,6 +136,7 @@ CHECKS = (
           harness("merging.main"), [*CLUSTER, *TOOLCHAINS, SQLITE_HEADERS, IP],
           [Run(CI, 80, "parents site"), Run(CI, 30, "lag --rows 120000"), Run(CAMPAIGNS, 1200),
            Run(EXTENDED, 90, "large --transaction 21000"), Run(CAMPAIGNS, 2400, "lag"), Run(CAMPAIGNS, 900, "large"),
+           Run(CAMPAIGNS, 630, "hot --minutes 10"),
            Run(CAMPAIGNS, 780, "--kills counter transfers parents django bulk"), Run(CAMPAIGNS, 3000, "restarts")]),
     Check("websites", "Django and PocketBase on three writing nodes behind HAProxy, through a migration and faults",
           harness("websites.main"), [*CLUSTER, VENV, IP, program("haproxy"), GO],

@@ -10,13 +10,13 @@ from typing import Callable
 from .. import command, network
 from ..feeding import strict
 from ..migrating.single_writer import print_problems
-from . import backlog, bulk, counters, lag, large, memory, parents, passwords, restarts, shop, site
+from . import backlog, bulk, counters, hot, lag, large, memory, parents, passwords, restarts, shop, site
 from .trial import Outcome, Trial
 
 SCENARIOS: dict[str, Callable[[Trial], Outcome]] = {
     "counter": counters.counter, "transfers": counters.transfers, "parents": parents.parents, "shop": shop.shop,
     "site": site.site, "django": passwords.django, "memory": memory.partition, "bulk": bulk.bulk,
-    "backlog": backlog.backlog, "lag": lag.lag, "large": large.large, "restarts": restarts.restarts}
+    "backlog": backlog.backlog, "hot": hot.hot, "lag": lag.lag, "large": large.large, "restarts": restarts.restarts}
 
 
 def check(name: str, trial: Trial) -> bool:
@@ -48,6 +48,7 @@ Writes the same rows on all three nodes of a new cluster, while one node after a
   bulk       Django and Sequelize insert {bulk.ROWS:,} rows, up to 1,000 at once; each keeps its key and its parent
   memory     one node rewrites a large table during a partition of --minutes
   backlog    a node returns with {backlog.SIZES[0]:,} rows, then with {backlog.SIZES[1]:,}; prints both times
+  hot        all write the same three rows for --minutes, without partitions; prints how the lag develops
   lag        two nodes lag by --rows row writes, and their conflicts end as after a small lag; prints times and memory
   large      a --transaction of so many rows meets a small write, and ends as a small one does; prints times
   restarts   each node updates its own column of shared rows through restarts, kills, power cuts and
@@ -57,7 +58,7 @@ Needs Linux, root and iproute2. Exit code 0: no problem was found.""")
     parser.add_argument("names", nargs="*", metavar="NAME", help="the scenarios to run (all but the last three)")
     parser.add_argument("--kills", action="store_true", help="also kill Marmot")
     parser.add_argument("--overwrite", action="store_true", help="turn merging off, so that the checks fail")
-    parser.add_argument("--minutes", type=float, default=2, help="memory: of the partition (%(default)s)")
+    parser.add_argument("--minutes", type=float, default=2, help="hot, memory: how long (%(default)s)")
     parser.add_argument("--rows", type=int, default=lag.ROWS, help="lag: how many are written (%(default)s)")
     parser.add_argument("--transaction", type=int, default=large.ROWS, help="large: its rows (%(default)s)")
     parser.add_argument("--faults", type=int, default=100, help="restarts: how many (%(default)s)")
