@@ -43,6 +43,9 @@ public final class CaptureSide implements AutoCloseable {
   /** A short prefix has at most the rows of a change set divided by this. */
   private static final int SHORT_PREFIX_DIVISOR = 4;
 
+  /** The key histories need the heap, so parts that wait get only their limit divided by this. */
+  private static final int PARTS_DIVISOR = 16;
+
   private final Connection connection;
   private final BookkeepingMemory memory;
   private final InstantSource clock;
@@ -109,7 +112,8 @@ public final class CaptureSide implements AutoCloseable {
     this.heldBack = HeldBack.open(connection, options.clock());
     this.indexes = new IndexCapture(connection);
     this.wal = wal;
-    this.laterParts = new LaterParts(new Scratch(connection, options.historyBytes()));
+    this.laterParts =
+        new LaterParts(new Scratch(connection, options.historyBytes() / PARTS_DIVISOR));
     this.beforeImages = beforeImages;
     this.documents = new DocumentWatch(connection, tracker, wal, this::sendsDocuments);
     this.keys = new PrimaryKeyState(connection, tracker, () -> writesAlone.getAsBoolean());

@@ -164,7 +164,10 @@ final class KeyHistories implements AutoCloseable {
 
     Overflow() throws SQLException {
 
-      insert = new Query(connection, "REPLACE INTO history VALUES(?1,?2,?3,?4)");
+      insert =
+          new Query(
+              connection,
+              "INSERT INTO history VALUES(?1,?2,?3,?4) ON CONFLICT DO UPDATE SET tbl=?2,drops=?3,content=?4");
       select = new Query(connection, "SELECT tbl,drops,content FROM history WHERE k=?1");
       delete = new Query(connection, "DELETE FROM history WHERE k=?1");
     }

@@ -50,9 +50,6 @@ final class Simulator implements AutoCloseable {
   /** In rounds with failovers. */
   private Optional<Elections> elections = Optional.empty();
 
-  /**
-   * @param directory an empty one
-   */
   /** With every other seed, the nodes' clocks differ by more than a round takes. */
   private static ApplicationClock clock(long seed) {
     ApplicationClock clock = new ApplicationClock(1_000);
@@ -63,6 +60,9 @@ final class Simulator implements AutoCloseable {
     return clock;
   }
 
+  /**
+   * @param directory an empty one
+   */
   Simulator(Mix mix, Path directory, RunLog log) {
     this.mix = mix;
     this.log = log;
