@@ -4,6 +4,7 @@ import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
+import dev.marmot.sqlite.FileFaults;
 import dev.marmot.sqlite.file.db.SqliteReplicationException;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -13,8 +14,10 @@ import java.nio.LongBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import org.sqlite.SQLiteErrorCode;
 
 /**
  * Memory in a mapped file without a name, which the kernel pages out when it needs the room. It is
@@ -89,11 +92,12 @@ final class ScratchFile implements AutoCloseable {
     return channel.map(FileChannel.MapMode.READ_WRITE, start, bytes, arena).asByteBuffer();
   }
 
+  /** Its cause is that of a failing disk, so that no mirror is taken for damaged. */
   private SqliteReplicationException failed(IOException e) {
     return new SqliteReplicationException(
-        "cannot use a temporary file in %s for a large transaction: %s; free some space there"
-            .formatted(directory, e.getMessage()),
-        e);
+        "cannot use a temporary file in %s for a large transaction: %s"
+            .formatted(directory, FileFaults.advice(e)),
+        new SQLException(e.getMessage(), null, SQLiteErrorCode.SQLITE_IOERR.code, e));
   }
 
   @Override
