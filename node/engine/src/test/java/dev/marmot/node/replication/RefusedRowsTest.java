@@ -71,14 +71,33 @@ class RefusedRowsTest {
     }
   }
 
+  @Test
+  void refusedRowUnderAnOlderPendingOne_isHeldOnceThatHasLost() throws Exception {
+    try (Side one = Side.open(directory, 1, TABLE);
+        Side two = Side.open(directory, 2, TABLE, INDEX)) {
+      Side.declare("overwrite t", List.of(one, two));
+      two.run("INSERT INTO t VALUES(1,'a','{}')");
+      Thread.sleep(2); // times have milliseconds
+      one.run("INSERT INTO t VALUES(1,'b','no json')");
+      one.publish(two);
+      two.publish(one);
+      assertThat(one.query("SELECT * FROM t")).isEqualTo("1|b|no json");
+      assertThat(two.heldReasons()).singleElement().asString().contains("malformed JSON");
+
+      two.run("DROP INDEX only_here");
+      assertThat(two.step()).isTrue();
+      assertThat(two.query("SELECT * FROM t")).isEqualTo("1|b|no json");
+    }
+  }
+
   /** A local row that is on its way stands in the place of the refused one: it is what counts. */
   @Test
   void refusedRowUnderAPendingOne_isNotHeld() throws SQLException {
     try (Side one = Side.open(directory, 1, TABLE);
         Side two = Side.open(directory, 2, TABLE, INDEX)) {
       Side.declare("overwrite t", List.of(one, two));
-      two.run("INSERT INTO t VALUES(1,'a','{}')");
       one.run("INSERT INTO t VALUES(1,'b','no json')");
+      two.run("INSERT INTO t VALUES(1,'a','{}')");
       one.publish(two);
       assertThat(two.heldReasons()).isEmpty();
       CapturedChanges later = two.capture();

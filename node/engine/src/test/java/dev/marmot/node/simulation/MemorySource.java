@@ -23,6 +23,12 @@ record MemorySource(
     return disk.current().state();
   }
 
+  /** The window of a file in memory waits for no origin. */
+  @Override
+  public long watermark() {
+    return -1;
+  }
+
   @Override
   public long newestSeq() {
     hazard.switchThreads();

@@ -112,8 +112,8 @@ final class MirrorLagTest {
     try (MergingCluster cluster = replays ? cluster() : cluster(MergeRule.MIRROR_IS_REPLAYED)) {
       MigratingNode node = lag(cluster, "first");
       node.kill();
-      Shop.execute(cluster.file(1), "UPDATE user SET login='now'");
       Shop.execute(cluster.file(2), "UPDATE user SET password='second'");
+      Shop.execute(cluster.file(1), "UPDATE user SET login='now'");
       cluster.order(2);
       cluster.node(2).catchUp();
       cluster.send(2);
