@@ -2,8 +2,8 @@ package dev.marmot.node.simulation.cluster;
 
 import dev.marmot.node.replication.lease.LeaseRule;
 import dev.marmot.node.replication.order.EntryBuilder;
-import dev.marmot.node.simulation.ApplicationClock;
 import dev.marmot.node.simulation.SimulatedRaft;
+import dev.marmot.node.simulation.oracle.ApplicationClock;
 import dev.marmot.node.simulation.oracle.Applications;
 import dev.marmot.node.simulation.oracle.Finding;
 import dev.marmot.node.simulation.oracle.RunLog;

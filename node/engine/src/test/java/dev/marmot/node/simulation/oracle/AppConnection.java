@@ -1,6 +1,5 @@
 package dev.marmot.node.simulation.oracle;
 
-import dev.marmot.node.simulation.ApplicationClock;
 import dev.marmot.sqlite.LoggedConflict;
 import dev.marmot.sqlite.file.kept.ConflictLog;
 import java.sql.Connection;

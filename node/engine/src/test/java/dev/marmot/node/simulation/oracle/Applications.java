@@ -2,7 +2,6 @@ package dev.marmot.node.simulation.oracle;
 
 import com.google.common.collect.Sets;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
-import dev.marmot.node.simulation.ApplicationClock;
 import dev.marmot.node.simulation.oracle.Finding.Kind;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.LoggedConflict;

@@ -2,7 +2,7 @@ package dev.marmot.node.simulation.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.marmot.node.simulation.ApplicationClock;
+import dev.marmot.node.simulation.oracle.ApplicationClock;
 import dev.marmot.sqlite.ProtocolRules;
 import dev.marmot.sqlite.ProtocolRules.Rule;
 import dev.marmot.sqlite.file.bookkeeping.SchemaPace;

@@ -6,7 +6,7 @@ import dev.marmot.node.replication.ChunkListener;
 import dev.marmot.node.replication.order.ChunkIndex;
 import dev.marmot.node.replication.order.EntryBuilder;
 import dev.marmot.node.replication.order.EntryParser;
-import dev.marmot.node.simulation.ApplicationClock;
+import dev.marmot.node.simulation.oracle.ApplicationClock;
 import dev.marmot.proto.v1.FeedPiece;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.OrderedLogs;

@@ -1,7 +1,7 @@
 package dev.marmot.node.simulation.schema;
 
-import dev.marmot.node.simulation.ApplicationClock;
 import dev.marmot.node.simulation.DurableCopy;
+import dev.marmot.node.simulation.oracle.ApplicationClock;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;

@@ -1,4 +1,4 @@
-package dev.marmot.node.simulation;
+package dev.marmot.node.simulation.oracle;
 
 import java.sql.Connection;
 import java.sql.SQLException;
