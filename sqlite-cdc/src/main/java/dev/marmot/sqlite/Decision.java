@@ -10,16 +10,18 @@ import java.util.List;
  * @param kept the rows or tombstones under its keys where it has had no effect
  * @param derived what a constraint has changed; each edit says how the row differs from the former
  *     one
+ * @param outdated the writes that have lost to newer ones, as patches of what they still change
  * @param notUndone the old rows that could not return to their parents; the status warns of them
  */
 public record Decision(
     List<RowImage> merged,
     List<RowImage> kept,
     List<RowImage> derived,
+    List<RowImage> outdated,
     List<Conflict> conflicts,
     List<Conflict> notUndone) {
   public static final Decision NONE =
-      new Decision(List.of(), List.of(), List.of(), List.of(), List.of());
+      new Decision(List.of(), List.of(), List.of(), List.of(), List.of(), List.of());
 
   public boolean changesRows() {
     return !(merged.isEmpty() && kept.isEmpty() && derived.isEmpty());

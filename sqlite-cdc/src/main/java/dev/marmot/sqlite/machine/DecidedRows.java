@@ -170,8 +170,8 @@ final class DecidedRows {
   }
 
   /**
-   * These and its own rows as they were sent, without those that have had no effect. The others
-   * count too, since the file may lack a table that the mirror has.
+   * These and its own rows as they were sent, without what has had no effect. The others count too,
+   * since the file may lack a table that the mirror has.
    */
   List<RowImage> effective(List<RowImage> others) {
     List<RowImage> all = joined(others, rows);
@@ -180,15 +180,23 @@ final class DecidedRows {
     }
     Set<Long> without = keys(joined(decision.kept(), decision.derived()));
     Map<Long, RowImage> merged = scratch.byKey(decision.merged());
+    Map<Long, RowImage> outdated = scratch.byKey(decision.outdated());
     return scratch.list(
         all.stream()
             .filter(it -> !without.contains(it.keyHash()))
             .flatMap(
                 sent -> {
                   RowImage now = merged.getOrDefault(sent.keyHash(), sent);
-                  return joins(sent, now)
-                      ? Stream.of(now, WriterWindow.joined(now, applying.changes()))
-                      : Stream.of(sent);
+                  RowImage rest = outdated.get(sent.keyHash());
+                  boolean joins = joins(sent, now);
+                  Stream<RowImage> written =
+                      rest == null
+                          ? Stream.of(joins ? now : sent)
+                          : Stream.of(rest).filter(it -> !it.edit().former().isEmpty());
+                  return joins
+                      ? Stream.concat(
+                          written, Stream.of(WriterWindow.joined(now, applying.changes())))
+                      : written;
                 }));
   }
 

@@ -128,6 +128,11 @@ final class IncompleteWrites {
     }
     conflicts.addAll(undone.values());
     return new Decision(
-        merged, decision.kept(), decision.derived(), conflicts, decision.notUndone());
+        merged,
+        decision.kept(),
+        decision.derived(),
+        decision.outdated(),
+        conflicts,
+        decision.notUndone());
   }
 }

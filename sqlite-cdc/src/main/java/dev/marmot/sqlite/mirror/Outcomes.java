@@ -6,6 +6,7 @@ import dev.marmot.sqlite.Decision;
 import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
+import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.file.scratch.Scratch;
 import dev.marmot.sqlite.mirror.Resolver.Effect;
 import dev.marmot.sqlite.mirror.Resolver.Resolution;
@@ -92,6 +93,7 @@ final class Outcomes {
     Fit fit = draft.fit();
     List<RowImage> merged = scratch.list();
     List<RowImage> kept = scratch.list();
+    List<RowImage> outdated = scratch.list();
     Map<Long, RowImage> derived = scratch.map();
     for (Change change : fit.changes()) {
       Stream.of(change.former(), change.row())
@@ -109,6 +111,9 @@ final class Outcomes {
         continue;
       }
       RowImage net = derived.remove(image.keyHash());
+      if (!now.tombstone() && row.losses().stream().anyMatch(this::isOutdated)) {
+        outdated.add(asPatch(now, row.ordered()));
+      }
       if (joining.contains(image.keyHash()) && !now.tombstone() && isOwnWork(row, now)) {
         merged.add(now.content().edited(Edit.WHOLE, false));
       } else if (!changed && !(row.effect() != Effect.DROPPED && isAsResolved(row, now))) {
@@ -124,7 +129,21 @@ final class Outcomes {
         .forEach(this::logLosses);
     draft.entries().forEach(conflicts::add);
     return new Decision(
-        merged, kept, scratch.list(derived.values().stream()), conflicts, draft.notUndone());
+        merged,
+        kept,
+        scratch.list(derived.values().stream()),
+        outdated,
+        conflicts,
+        draft.notUndone());
+  }
+
+  private static RowImage asPatch(RowImage now, RowImage before) {
+    List<SqliteValue> values = RowPatches.valuesFor(before, now);
+    List<Edit.Former> changed =
+        RowPatches.differing(now, now.with(values)).stream()
+            .map(column -> new Edit.Former(column, values.get(column), false))
+            .toList();
+    return now.content().edited(new Edit(Edit.Kind.PATCH, changed), false);
   }
 
   private static boolean isAsResolved(Sent row, RowImage now) {
@@ -201,7 +220,7 @@ final class Outcomes {
   /** The change set's own values have lost to newer ones, whatever becomes of its row. */
   boolean isOutdated(Conflict entry) {
     int origin = draft.applying().changes().origin();
-    return entry.reason() == Reason.OVERWRITTEN
+    return (entry.reason() == Reason.OVERWRITTEN || entry.reason() == Reason.INSERTED_TWICE)
         && entry.losingOrigin() == origin
         && entry.winningOrigin() != origin;
   }

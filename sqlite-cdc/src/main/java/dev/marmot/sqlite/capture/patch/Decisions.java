@@ -25,6 +25,7 @@ public final class Decisions {
     MERGED,
     KEPT,
     DERIVED,
+    OUTDATED,
     CONFLICT,
     NOT_UNDONE
   }
@@ -55,6 +56,7 @@ public final class Decisions {
     addRows(position, number, Part.MERGED, decision.merged());
     addRows(position, number, Part.KEPT, decision.kept());
     addRows(position, number, Part.DERIVED, decision.derived());
+    addRows(position, number, Part.OUTDATED, decision.outdated());
     addEntries(position, number, Part.CONFLICT, decision.conflicts());
     addEntries(position, number, Part.NOT_UNDONE, decision.notUndone());
   }
@@ -111,6 +113,7 @@ public final class Decisions {
         rows.getOrDefault(Part.MERGED, List.of()),
         rows.getOrDefault(Part.KEPT, List.of()),
         rows.getOrDefault(Part.DERIVED, List.of()),
+        rows.getOrDefault(Part.OUTDATED, List.of()),
         entries.getOrDefault(Part.CONFLICT, List.of()),
         entries.getOrDefault(Part.NOT_UNDONE, List.of()));
   }
