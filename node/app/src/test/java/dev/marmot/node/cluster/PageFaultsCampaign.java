@@ -69,9 +69,9 @@ class PageFaultsCampaign {
     }
     try (Connection late = connect(2)) {
       Statements.execute(late, "BEGIN IMMEDIATE");
-      Statements.execute(late, "UPDATE t SET v='won'");
       sql(1, "UPDATE t SET v='lost'");
       call(ControlGrpc.getPositionMethod(), PositionRequest.getDefaultInstance());
+      Statements.execute(late, "UPDATE t SET v='won'");
       Statements.execute(late, "COMMIT");
     }
     barrier();
