@@ -1,6 +1,7 @@
 """Judges the end: equal files, and what became of every write. Pure."""
 from dataclasses import dataclass
 
+from .deferral import may_hide, share_value
 from .history import Anomaly, History, Op
 
 NO_IMAGE = "?"
@@ -101,23 +102,21 @@ def _lost_same_value(history: History, op: Op, entry: Conflict) -> bool:
 def false_conflicts(history, conflicts):
     """No conflict is reported about rows of one writer, nor where one write had seen the other."""
     anomalies = []
-    writes, versions = {}, {}
+    writes = {}
     for uid, op in history.ops.items():
         writes.setdefault((op.table, history.op_tx[uid].origin), []).append(op)
-        versions.setdefault((op.table, op.key), []).append(op)
     for node, entries in conflicts.items():
-        undos = [(entry, history.ops[entry.uid]) for entry in set(entries)
-                    if entry.reason in ("UNDONE", "DISPLACED") and entry.uid in history.ops]
         for entry in set(entries):
             losers = [history.ops[entry.uid]] if entry.uid in history.ops else [
-                op for op in versions.get((entry.table, entry.key), ())
+                op for op in history.versions.get((entry.table, entry.key), ())
                 if entry.uid == NO_IMAGE and not op.image and history.op_tx[op.uid].origin == entry.loser]
             if not losers:
                 anomalies.append(Anomaly("false conflict", f"node {node}: {entry}: only one node writes"
                                                            " this row, or nobody wrote it"))
             elif not any(_compete(history, op, other) and _unseen(history, history.op_tx[op.uid], other)
                          for op in losers for other in writes.get((entry.table, entry.winner), ())
-                         ) and not (_meets_undo(entry, losers[0], undos, versions) or _was_replaced(entry, entries)):
+                         ) and not any(_misses_decision(history, op, entry, cause)
+                                       for op in losers for cause in entries):
                 anomalies.append(Anomaly("false conflict", f"node {node}: {entry}: no write of node"
                                                            f" {entry.winner} competes with {losers[0]} of"
                                                            f" {history.op_tx[losers[0].uid].name} without having"
@@ -125,41 +124,29 @@ def false_conflicts(history, conflicts):
     return anomalies
 
 
-def _was_replaced(entry: Conflict, entries: list[Conflict]) -> bool:
-    """Whether a write has met a row that the mirror had removed, since another one replaced its unique value."""
-    return (entry.table, entry.reason, entry.winner) == ("name", "DELETED", 0) and any(
-        (cause.table, cause.key, cause.reason) == (entry.table, entry.key, "OVERWRITTEN") for cause in entries)
+def _misses_decision(history: History, op: Op, entry: Conflict, cause: Conflict) -> bool:
+    """Whether a write has lost to what an earlier conflict did to a row of `name`, which its file did not show yet.
 
-
-def _meets_undo(entry, op, undos, versions):
-    """An undo is a write of the mirror. It concerns that row, and the unique values that it restores.
-
-    undos: (entry, write) for each write that was undone or whose row was removed.
+    The row is then gone, or has an earlier version again, and so has taken its former unique values.
     """
-    for cause, lost_write in undos:
-        if cause.table != entry.table or cause == entry:
-            continue
-        if entry.reason not in ("UNDONE", "DISPLACED"):
-            if lost_write.key == op.key:
-                return True
-        elif cause.reason == "UNDONE" and any(
-                _share_value(op, old) for old in versions[cause.table, lost_write.key] if old.key != op.key):
-            return True
-    return False
-
-
-def _share_value(op, other):
-    return any(a == b for a, b in zip(op.unique, other.unique))
+    if (entry.table, cause.table) != ("name", "name") or cause == entry or cause.position > entry.position:
+        return False
+    if entry.reason in ("UNDONE", "DISPLACED"):
+        competes = cause.reason == "UNDONE" and cause.key != op.key and any(
+            share_value(op, version) for version in history.versions.get(("name", cause.key), ()))
+    else:
+        competes = cause.key == op.key
+    return competes and (history.op_tx[op.uid].position < cause.position or may_hide(history, op, cause.key))
 
 
 def _compete(history, op, other):
     """Whether a write can take the place of an image: same key, same unique value, or it displaced an
     older image of that key."""
-    return (op.key == other.key or _share_value(op, other)
+    return (op.key == other.key or share_value(op, other)
             or any(history.ops[uid].key == op.key for uid in other.saw if uid in history.ops))
 
 
 def _unseen(history, loser, other):
     tx = history.op_tx[other.uid]
     return tx.origin != loser.origin and (tx.seen.get(loser.origin, 0) < loser.n or any(
-        op.table == "name" and op.key in tx.deferred for op in loser.ops))
+        op.table == "name" and may_hide(history, other, op.key) for op in loser.ops))

@@ -27,13 +27,26 @@ class Op:
     unique: tuple = ()
 
 
+@dataclass(frozen=True)
+class View:
+    """What a file has shown: by origin its newest transaction, and the uids of the rows in `name`."""
+    node: int
+    position: int
+    newest: dict[int, int]
+    shown: frozenset[str]
+
+    def sees(self, tx: "Tx") -> bool:
+        """Whether the file has a transaction."""
+        return self.newest.get(tx.origin, 0) >= tx.n
+
+
 @dataclass
 class Tx:
     """A committed transaction: the n-th of its origin.
 
     seen: for each other origin the newest transaction that was visible in the same transaction;
     effects: what it does to the rows that only its origin writes; acked: when the writer knew that
-    it is committed, None when the writer was killed before; deferred: see rows.read_deferred.
+    it is committed, None when the writer was killed before; position, shown: as in a View, at its beginning.
     """
     origin: int
     n: int
@@ -43,18 +56,24 @@ class Tx:
     ops: list = field(default_factory=list)
     kinds: list = field(default_factory=list)
     acked: float = None
-    deferred: tuple = ()
+    position: int = 0
+    shown: tuple = ()
 
     @property
     def name(self):
         return f"({self.origin},{self.n})"
+
+    @property
+    def view(self) -> View:
+        """It includes the transaction itself."""
+        return View(self.origin, self.position, self.seen | {self.origin: self.n}, frozenset(self.shown))
 
     @staticmethod
     def of(line):
         return Tx(line["o"], line["n"], line["uid"], {int(o): n for o, n in line["seen"].items()},
                   line["effects"], [Op(t, k, uid, tuple(saw), image, tuple(unique))
                                     for t, k, uid, saw, image, unique in line["ops"]], line["kinds"],
-                  deferred=tuple(line.get("deferred", ())))
+                  position=line.get("pos", 0), shown=tuple(line.get("shown", ())))
 
 
 @dataclass
@@ -62,17 +81,22 @@ class Snapshot:
     """What one read transaction on one node saw.
 
     parts: origin -> the rows that only this origin writes (see rows.read_parts); values: (table,
-    key, uid) of each row that all write; begin: taken before the transaction began; deferred: see rows.read_deferred.
+    key, uid) of each row that all write; begin: taken before the transaction began.
     """
     node: int
     begin: float
     position: int
     parts: dict
     values: list = field(default_factory=list)
-    deferred: tuple = ()
 
     def newest(self, origin):
         return self.parts[origin]["v"]
+
+    @property
+    def view(self) -> View:
+        """The same for the rule about deferred rows."""
+        return View(self.node, self.position, {origin: self.newest(origin) for origin in self.parts},
+                    frozenset(uid for table, _, uid in self.values if table == "name"))
 
     @property
     def name(self):
@@ -83,7 +107,7 @@ class Snapshot:
     def of(line):
         return Snapshot(line["node"], line["begin"], line["pos"],
                         {int(o): p for o, p in line["parts"].items()},
-                        [tuple(v) for v in line["values"]], tuple(line.get("deferred", ())))
+                        [tuple(v) for v in line["values"]])
 
 
 @dataclass(frozen=True)
@@ -102,11 +126,13 @@ class History:
         self.ops = {}
         self.op_tx = {}
         self.replaced_by = {}
+        self.versions = {}
         for txs in by_origin.values():
             for tx in txs:
                 for op in tx.ops:
                     self.ops[op.uid] = op
                     self.op_tx[op.uid] = tx
+                    self.versions.setdefault((op.table, op.key), []).append(op)
                     for uid in op.saw:
                         self.replaced_by.setdefault(uid, []).append(op.uid)
 

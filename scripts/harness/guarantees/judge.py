@@ -9,6 +9,7 @@ from bisect import bisect_left
 from itertools import permutations
 
 from . import oracle
+from .deferral import may_keep_out
 from .history import Anomaly
 
 EXPLAINED = 100  # anomalies whose explanation is worth the time
@@ -168,7 +169,7 @@ def positions(snapshots):
 def stale(history, snapshots, undone=frozenset()):
     """No row is visible together with a transaction that had seen and replaced it.
 
-    An undo can bring it back, and a file keeps it while the file lists its key as deferred.
+    An undo can bring it back, and a pending write of the same node can keep its successor out.
     """
     anomalies = []
     for snapshot in snapshots:
@@ -177,13 +178,12 @@ def stale(history, snapshots, undone=frozenset()):
                 anomalies.append(Anomaly("invented", f"{snapshot.name}: nobody wrote {uid} in {table}"
                                                      f" {key}"))
                 continue
-            if table == "name" and key in snapshot.deferred:
-                continue
             replacers = history.replaced_by.get(uid, ())
             undoing = [history.op_tx[one] for one in replacers if one in undone and history.ops[one].key == key]
             for newer in replacers:
                 tx = history.op_tx[newer]
-                if snapshot.newest(tx.origin) >= tx.n and not any(_may_precede_undo(tx, lost) for lost in undoing):
+                if (snapshot.newest(tx.origin) >= tx.n and not any(_may_precede_undo(tx, lost) for lost in undoing)
+                        and not (table == "name" and may_keep_out(history, snapshot.view, key))):
                     anomalies.append(Anomaly("stale", f"{snapshot.name}: {table} {key} shows {uid},"
                                                       f" which {newer} of {tx.name} replaced"))
     return anomalies

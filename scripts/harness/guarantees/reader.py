@@ -33,11 +33,10 @@ def main(task):
         db.execute("BEGIN")
         position = rows.read_position(db)
         parts = rows.read_parts(db, task.origins, number % 20 == 0 or stopping)
-        values, deferred = rows.read_values(db), rows.read_deferred(db)
+        values = rows.read_values(db)
         lists = elle.read(db, {origin: part["v"] for origin, part in parts.items()})
         db.execute("COMMIT")
-        out.add(t="snapshot", node=task.node, begin=begin, pos=position, parts=parts, values=values, lists=lists,
-                deferred=deferred)
+        out.add(t="snapshot", node=task.node, begin=begin, pos=position, parts=parts, values=values, lists=lists)
         number += 1
         time.sleep(1 / task.rate)
 

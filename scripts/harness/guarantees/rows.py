@@ -90,12 +90,6 @@ def read_values(db):
             + [["name", k, uid] for k, uid in db.execute("SELECT id, uid FROM name")])
 
 
-def read_deferred(db):
-    """The ids in `name` under which the file keeps its former row, because a pending write is in the way."""
-    return [int.from_bytes(key[1:], "big", signed=True)
-            for key, in db.execute("SELECT k FROM __marmot_parked WHERE tbl='name' AND origin<0")]
-
-
 def read_position(db):
     return db.execute("SELECT position FROM __marmot_state").fetchone()[0]
 

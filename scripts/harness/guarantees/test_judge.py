@@ -10,7 +10,8 @@ def history_of(*txs):
     lines = []
     for one in txs:
         lines.append({"t": "tx", "o": one.origin, "n": one.n, "uid": one.uid, "seen": one.seen, "effects": one.effects,
-                      "ops": [[o.table, o.key, o.uid, o.saw, o.image, o.unique] for o in one.ops], "kinds": []})
+                      "ops": [[o.table, o.key, o.uid, o.saw, o.image, o.unique] for o in one.ops], "kinds": [],
+                      "pos": one.position})
         lines.append({"t": "ack", "uid": one.uid, "at": float(one.n)})
     history, wrong = committed((1, 2, 3), lines, {})
     assert not wrong, wrong
@@ -269,24 +270,37 @@ class Fates(unittest.TestCase):
             entry = fates.Conflict("contested", fates.NO_IMAGE, 2, "DELETED", loser, 7, key)
             self.assertEqual(expected, kinds(fates.false_conflicts(history, {1: [entry]})))
 
-    def test_an_undo_excuses_only_its_row_and_its_values(self):
+    def test_an_undo_competes_only_with_writes_that_had_not_seen_it(self):
+        for position, expected in ((6, []), (7, ["false conflict"])):
+            late = tx(3, 1, {1: 2}, ops=[Op("name", 6, "taker", unique=("a", 3))])
+            late.position = position
+            history = history_of(tx(1, 1, ops=[Op("name", 5, "old", unique=("a", 1))]),
+                                 tx(1, 2, ops=[Op("name", 5, "lost", ("old",), unique=("b", 2))]),
+                                 tx(2, 1, ops=[Op("name", 8, "first", unique=("b", 5))]), late)
+            entries = [fates.Conflict("name", "lost", 2, "UNDONE", 1, 7, 5),
+                       fates.Conflict("name", "taker", 0, "DISPLACED", 3, 8, 6)]
+            self.assertEqual(expected, kinds(fates.false_conflicts(history, {1: entries})))
+
+    def test_an_undo_concerns_only_its_row_and_its_values(self):
         history = history_of(
             tx(1, 1, ops=[Op("name", 5, "old", unique=("a", 1))]),
             tx(1, 2, ops=[Op("name", 5, "lost", ("old",), unique=("b", 2)), Op("name", 6, "taker", unique=("a", 3)),
                           Op("name", 7, "other", unique=("c", 4))]),
             tx(2, 1, ops=[Op("name", 8, "first", unique=("b", 5))]))
-        undo = fates.Conflict("name", "lost", 2, "UNDONE")
+        undo = fates.Conflict("name", "lost", 2, "UNDONE", 1, 7, 5)
         for uid, reason, expected in (("taker", "DISPLACED", []), ("old", "DELETED", []),
                                       ("other", "DISPLACED", ["false conflict"]),
                                       ("taker", "DELETED", ["false conflict"])):
-            entry = fates.Conflict("name", uid, 3, reason)
+            entry = fates.Conflict("name", uid, 3, reason, 1, 7)
             self.assertEqual(expected, kinds(fates.false_conflicts(history, {1: [undo, entry]})))
             self.assertEqual(["false conflict"], kinds(fates.false_conflicts(history, {1: [entry]})))
 
-    def test_a_replaced_row_may_show_only_while_its_key_is_deferred(self):
-        history = history_of(tx(1, 1, ops=[Op("name", 5, "old")]), tx(1, 2, ops=[Op("name", 5, "new", ("old",))]))
-        for deferred, expected in (((5,), []), ((6,), ["stale"])):
-            shown = Snapshot(3, 0, 9, {1: {"v": 2}}, [("name", 5, "old")], deferred)
+    def test_a_replaced_row_may_show_only_while_a_pending_write_is_in_the_way(self):
+        for code, seen, expected in ((2, {}, []), (3, {}, ["stale"]), (2, {3: 1}, ["stale"])):
+            history = history_of(tx(1, 1, ops=[Op("name", 5, "old", unique=("a", 1))]),
+                                 tx(1, 2, seen, ops=[Op("name", 5, "new", ("old",), unique=("b", 2))]),
+                                 tx(3, 1, ops=[Op("name", 6, "own", unique=("c", code))]))
+            shown = Snapshot(3, 0, 9, {1: {"v": 2}, 3: {"v": 1}}, [("name", 5, "old"), ("name", 6, "own")])
             self.assertEqual(expected, kinds(judge.stale(history, [shown])))
 
     def test_an_undone_update_leaves_the_row_until_it_is_replaced_again(self):

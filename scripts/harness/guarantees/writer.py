@@ -12,7 +12,7 @@ from . import elle
 from .blog import bearing
 from .journal import Journal
 from .oracle import ACCOUNTS
-from .rows import read_deferred
+from .rows import read_position
 
 KEYS = 12
 NAMES = 8
@@ -66,6 +66,7 @@ class Writer:
         seen = {str(o): n for o, n in self.db.execute("SELECT origin, max(n) FROM tx WHERE origin<>? GROUP BY origin",
                                                       (self.origin,))}
         lists = elle.read(self.db, {int(o): n for o, n in seen.items()} | {self.origin: self.tx.n - 1})
+        position, shown = read_position(self.db), [uid for uid, in self.db.execute("SELECT uid FROM name")]
         self.db.execute("UPDATE counter SET x = x + 1 WHERE origin=?", (self.origin,))
         functions, weights = zip(*self.actions)
         for act in self.random.choices(functions, weights, k=self.random.randint(1, 3)):
@@ -76,7 +77,7 @@ class Writer:
         text = ",".join(f"{o}:{n}" for o, n in seen.items())
         self.db.execute("INSERT INTO tx VALUES(?, ?, ?, ?)", (self.origin, self.tx.n, uid, text))
         self.journal.add(t="tx", o=self.origin, seen=seen, begin=asked, lists=lists,
-                         deferred=read_deferred(self.db), **vars(self.tx))
+                         pos=position, shown=shown, **vars(self.tx))
         self.db.execute("COMMIT")
         if die:
             self.die("before the acknowledgement")
