@@ -129,6 +129,25 @@ public final class ChangeSetCodec {
     }
   }
 
+  /** One row without its shape, uncompressed, for this process alone. It may lack its values. */
+  public static byte[] encodeRow(RowImage row) {
+    byte[] raw = new byte[Math.toIntExact(RowEncoder.size(row))];
+    try {
+      RowEncoder.write(CodedOutputStream.newInstance(raw), row);
+    } catch (IOException e) {
+      throw miscounted(e);
+    }
+    return raw;
+  }
+
+  private static IllegalStateException miscounted(IOException cause) {
+    return new IllegalStateException("rows take more bytes than were counted", cause);
+  }
+
+  public static RowImage decodeRow(TableShape shape, byte[] raw) throws IOException {
+    return new RowDecoder(raw).row(shape);
+  }
+
   /** The rows without their values, in the order in which a frame of them is decoded. */
   public static List<RowImage> outlines(List<RowImage> rows) {
     List<RowImage> outlines = new ArrayList<>(rows.size());
@@ -202,7 +221,7 @@ public final class ChangeSetCodec {
         }
         ids.writeTo(out);
       } catch (IOException e) {
-        throw new IllegalStateException("rows take more bytes than were counted", e);
+        throw miscounted(e);
       }
     }
   }

@@ -59,7 +59,9 @@ final class RowDecoder {
       int outer = in.pushLimit(in.readRawVarint32());
       TableShape shape = shape(in.getTotalBytesRead(), in.getBytesUntilLimit());
       while (findNext(ROW)) {
-        rows.add(row(shape));
+        int table = in.pushLimit(in.readRawVarint32());
+        rows.add(checked(row(shape)));
+        in.popLimit(table);
       }
       in.popLimit(outer);
     }
@@ -101,7 +103,8 @@ final class RowDecoder {
         table.getId() == 0 ? Ids.OF_NAMES : new Ids(table.getId(), table.getColumnIdsList()));
   }
 
-  private RowImage row(TableShape shape) throws IOException {
+  /** Reads the fields of one row, up to the present limit. */
+  RowImage row(TableShape shape) throws IOException {
     boolean tombstone = false;
     boolean over = false;
     long keyHash = 0;
@@ -118,7 +121,6 @@ final class RowDecoder {
     newKey.clear();
     key.clear();
     values.clear();
-    int outer = in.pushLimit(in.readRawVarint32());
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       switch (tag) {
         case (Row.KEY_FIELD_NUMBER << 3) | BYTES -> key.add(value());
@@ -140,8 +142,7 @@ final class RowDecoder {
         default -> skip(in, tag);
       }
     }
-    in.popLimit(outer);
-    checkFits(shape, tombstone);
+
     valuesRead += key.size() + values.size();
     return new RowImage(
         shape,
@@ -160,14 +161,8 @@ final class RowDecoder {
   }
 
   private Edit edit(TableShape shape, int kind) {
-    boolean fits = kind >= 0 && kind < KINDS.size() && changed.size() == former.size();
-    for (int i = 0; i < changed.size(); i++) {
-      fits &= changed.get(i) >>> 1 < values.size();
-    }
-    if (!fits || (!newKey.isEmpty() && newKey.size() != key.size())) {
-      throw new CodecException(
-          "cannot decode a row of table %s: its kind or its changed columns do not fit it; it must be fetched again"
-              .formatted(shape.table()));
+    if (kind < 0 || kind >= KINDS.size() || changed.size() != former.size()) {
+      throw unfitEdit(shape);
     }
     if (changed.isEmpty() && newKey.isEmpty()) {
       return Edit.of(KINDS.get(kind));
@@ -184,15 +179,31 @@ final class RowDecoder {
     return read.size() == 1 ? List.of(read.get(0)) : List.copyOf(read);
   }
 
-  private void checkFits(TableShape shape, boolean tombstone) {
+  private static CodecException unfitEdit(TableShape shape) {
+    return new CodecException(
+        "cannot decode a row of table %s: its kind or its changed columns do not fit it; it must be fetched again"
+            .formatted(shape.table()));
+  }
+
+  /** Checks the row that was read last. */
+  private RowImage checked(RowImage row) {
+    TableShape shape = row.shape();
     int keys = shape.rowidKey() ? 1 : shape.keyColumns().size();
-    int others = tombstone ? 0 : shape.columns().size();
+    int others = row.tombstone() ? 0 : shape.columns().size();
     if (key.size() != keys || values.size() != others) {
       throw new CodecException(
           ("cannot decode a row of table %s: it has %d key values and %d others where its shape"
                   + " has %d and %d; it must be fetched again")
               .formatted(shape.table(), key.size(), values.size(), keys, others));
     }
+    boolean fits = newKey.isEmpty() || newKey.size() == keys;
+    for (int i = 0; i < changed.size(); i++) {
+      fits &= changed.get(i) >>> 1 < others;
+    }
+    if (!fits) {
+      throw unfitEdit(shape);
+    }
+    return row;
   }
 
   private SqliteValue value() throws IOException {

@@ -44,20 +44,18 @@ final class ScratchFile implements AutoCloseable {
   }
 
   /** Stores bytes; the result is their address, which is never negative. */
-  long append(ByteBuffer bytes) {
-    ByteBuffer region = regionFor(bytes.remaining());
+  long append(byte[] bytes, int offset, int length) {
+    ByteBuffer region = regionFor(Integer.BYTES + length);
     long address = ((regions.size() - 1L) << Integer.SIZE) | region.position();
-    region.put(bytes);
+    region.putInt(length).put(bytes, offset, length);
     return address;
   }
 
-  /** A view that begins at an address. */
-  ByteBuffer from(long address) {
-    return regions
-        .get((int) (address >>> Integer.SIZE))
-        .duplicate()
-        .position((int) address)
-        .order(ByteOrder.nativeOrder());
+  byte[] read(long address) {
+    ByteBuffer region = regions.get((int) (address >>> Integer.SIZE));
+    byte[] bytes = new byte[region.getInt((int) address)];
+    region.get((int) address + Integer.BYTES, bytes);
+    return bytes;
   }
 
   /** So many zeros. */
