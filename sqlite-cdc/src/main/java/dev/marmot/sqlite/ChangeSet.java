@@ -134,15 +134,18 @@ public record ChangeSet(
     return false;
   }
 
-  /** The position up to which its origin's file had taken the writes of a key. */
-  public long shown(long keyHash) {
-    return deferred.getSinceOrDefault(keyHash, base + 1) - 1;
+  /** The position up to which its origin's file had taken the writes of one of these rows. */
+  public long shown(RowImage row) {
+    return row.over()
+        ? shownOrOthers(row.keyHash())
+        : deferred.getSinceOrDefault(row.keyHash(), base + 1) - 1;
   }
 
-  /** The same, where any key may be one of those that the record has no room for. */
+  /** The same for any key, which may be one of those that the record has no room for. */
   public long shownOrOthers(long keyHash) {
-    return Math.min(
-        shown(keyHash), deferred.hasOthersSince() ? deferred.getOthersSince() - 1 : base);
+    return deferred.getSinceOrDefault(
+            keyHash, deferred.hasOthersSince() ? deferred.getOthersSince() : base + 1)
+        - 1;
   }
 
   /** The position up to which the origin had the ordered rows when it changed its schema. */

@@ -56,6 +56,14 @@ public record ColumnGroups(
     return groups.stream().filter(group -> !group.isEmpty()).map(List::copyOf).toList();
   }
 
+  /** The same, but each of these columns is a group of its own. */
+  public ColumnGroups apart(List<Integer> columns) {
+    Stream<List<Integer>> rest =
+        groups.stream().map(group -> group.stream().filter(it -> !columns.contains(it)).toList());
+    return new ColumnGroups(
+        joined, Stream.concat(rest, columns.stream().map(List::of)).toList(), counters, indexes);
+  }
+
   /** The patch that leads from one row to the other. */
   public Edit diff(List<SqliteValue> before, List<SqliteValue> after) {
     List<Edit.Former> former = new ArrayList<>(2);

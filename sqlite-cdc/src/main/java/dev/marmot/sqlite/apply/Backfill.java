@@ -2,12 +2,14 @@ package dev.marmot.sqlite.apply;
 
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.TableShape;
 import dev.marmot.sqlite.file.ddl.FileSchema;
 import dev.marmot.sqlite.file.ddl.MigratedTable;
 import dev.marmot.sqlite.schema.NameIds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 
 /**
  * What a migration writes into its new columns also reaches rows that are pending here: whoever
@@ -26,30 +28,38 @@ record Backfill(FileSchema before, FileSchema after) {
         && is.columns().stream().anyMatch(column -> was.column(column.id()).isEmpty());
   }
 
+  /** By their indexes in a shape from after the migration. */
+  List<Integer> addedColumns(TableShape shape) {
+    MigratedTable was = before.tables().get(NameIds.table(shape));
+    MigratedTable is = after.tables().get(NameIds.table(shape));
+    if (was == null || is == null) {
+      return List.of();
+    }
+    return IntStream.range(0, shape.columns().size())
+        .filter(
+            i ->
+                is.column(shape.columns().get(i))
+                    .filter(it -> was.column(it.id()).isEmpty())
+                    .isPresent())
+        .boxed()
+        .toList();
+  }
+
   /**
    * The local row with the values that the migration gave it.
    *
    * @return empty when there are none that it lacks
    */
   Optional<RowImage> into(RowImage local, RowImage migrated) {
-    long id = NameIds.table(local.shape());
-    MigratedTable was = before.tables().get(id);
-    MigratedTable is = after.tables().get(id);
-    if (was == null
-        || is == null
+    if (local.values().isEmpty()
         || migrated.tombstone()
         || migrated.inserted()
         || !local.shape().equals(migrated.shape())) {
       return Optional.empty();
     }
+
     List<SqliteValue> values = new ArrayList<>(local.values());
-    for (int i = 0; i < values.size(); i++) {
-      if (is.column(local.shape().columns().get(i))
-          .filter(column -> was.column(column.id()).isEmpty())
-          .isPresent()) {
-        values.set(i, migrated.values().get(i));
-      }
-    }
+    addedColumns(local.shape()).forEach(it -> values.set(it, migrated.values().get(it)));
     return values.equals(local.values()) ? Optional.empty() : Optional.of(local.with(values));
   }
 }

@@ -18,15 +18,16 @@ public record Deferrals(RowContext in) {
    * @param seen what the local row is based on; empty if that is not known
    */
   public void shadow(ReplicaRow row, Optional<RowImage> seen) {
-    row.hide();
     row.skip();
-    seen.filter(it -> it.shape().equals(row.image().shape()))
-        .ifPresent(
-            it ->
-                in.open()
-                    .run(
-                        "remember a shadowed row",
-                        () -> in.kept().hidden().addSeen(row.key(), row.image(), it.content())));
+    Optional<RowImage> base = seen.filter(it -> it.shape().equals(row.image().shape()));
+    if (base.isEmpty()) {
+      row.hide();
+      return;
+    }
+    in.open()
+        .run(
+            "remember a shadowed row",
+            () -> in.kept().hidden().addSeen(row.key(), row.image(), base.get().content()));
   }
 
   /** A key that is deferred already keeps its position. */

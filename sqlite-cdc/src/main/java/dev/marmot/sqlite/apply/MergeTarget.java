@@ -19,6 +19,7 @@ import dev.marmot.sqlite.file.codec.SchemaCodec;
 import dev.marmot.sqlite.file.db.Statements;
 import dev.marmot.sqlite.file.ddl.FileSchema;
 import dev.marmot.sqlite.file.ddl.MigratedTable;
+import dev.marmot.sqlite.file.ddl.UniqueRules;
 import dev.marmot.sqlite.file.scratch.Scratch;
 import dev.marmot.sqlite.file.triggers.HookSql;
 import dev.marmot.sqlite.schema.NameIds;
@@ -90,6 +91,10 @@ public final class MergeTarget {
 
   public boolean keeps(MergeRule rule) {
     return in.side().options().keeps(rule);
+  }
+
+  public int bound(int usual) {
+    return in.side().options().bound(usual);
   }
 
   /**
@@ -242,6 +247,16 @@ public final class MergeTarget {
                 tracker.ordered().tables().get(it.identity())));
   }
 
+  /** The same for a new UNIQUE index of that table. It reads the table's declaration. */
+  public boolean isIndexedHere(ReplicaRow row) {
+    SchemaTracker<?> tracker = in.side().tracker();
+    return row instanceof TableRow stored
+        && tracker.known().isPresent()
+        && !UniqueRules.wordsOfNew(
+                stored.table().schema().identity(), tracker.ordered(), tracker.known().get())
+            .isEmpty();
+  }
+
   /**
    * In a mirror, the ordered rows that this transaction's schema change refuses: those that wait
    * outside their tables, and those that violate a new CHECK.
@@ -267,6 +282,14 @@ public final class MergeTarget {
         && changes.schema().stream()
             .map(SchemaCodec::decode)
             .anyMatch(it -> it.repeatsPartOf(before.get()));
+  }
+
+  /** The columns of a row that this transaction's schema change has added. */
+  public List<Integer> addedColumns(RowImage row) {
+    return in.side()
+        .migration()
+        .map(it -> it.backfill().addedColumns(row.shape()))
+        .orElse(List.of());
   }
 
   /** Whether this transaction's schema change has made a column of a collision UNIQUE. */

@@ -3,6 +3,7 @@ package dev.marmot.sqlite.apply;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.file.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.file.bookkeeping.SchemaTracker;
+import dev.marmot.sqlite.file.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.db.Statements;
 import dev.marmot.sqlite.file.db.Waiting;
@@ -40,6 +41,7 @@ public final class PendingKeys implements AutoCloseable {
   private final Query settleUpTo;
   private final Query forget;
   private final Query move;
+  private final int recentBytes;
   private RecentKeys recent = new RecentKeys();
   private boolean heldBack;
   private long read;
@@ -50,7 +52,8 @@ public final class PendingKeys implements AutoCloseable {
 
   private @Nullable Unread unread;
 
-  private PendingKeys(Connection connection) throws SQLException {
+  private PendingKeys(Connection connection, StoreOptions options) throws SQLException {
+    recentBytes = options.bound(RecentKeys.MOST_BYTES);
     this.connection = connection;
     insert = new Query(connection, "INSERT OR REPLACE INTO temp.__marmot_pending VALUES(?1,?2,?3)");
     select = new Query(connection, "SELECT seq FROM temp.__marmot_pending WHERE tbl=?1 AND k=?2");
@@ -74,7 +77,7 @@ public final class PendingKeys implements AutoCloseable {
                 + " AND seq NOT IN (SELECT seq FROM main.__marmot_held_back)");
   }
 
-  static PendingKeys open(Connection connection) throws SQLException {
+  static PendingKeys open(Connection connection, StoreOptions options) throws SQLException {
     try (Statement statement = connection.createStatement()) {
       statement.execute(
           "CREATE TEMP TABLE __marmot_pending(tbl INTEGER, k BLOB, seq INTEGER,"
@@ -82,7 +85,7 @@ public final class PendingKeys implements AutoCloseable {
       // Each change set of a large transaction settles its part.
       statement.execute("CREATE INDEX temp.__marmot_pending_seq ON __marmot_pending(seq)");
     }
-    return new PendingKeys(connection);
+    return new PendingKeys(connection, options);
   }
 
   /**
@@ -230,7 +233,7 @@ public final class PendingKeys implements AutoCloseable {
    * @param table negative for the entry that {@link #writtenBeforeResend} reads
    */
   private void add(long table, byte[] key, long seq) throws SQLException {
-    if (recent.isFull()) {
+    if (recent.hasAtLeast(recentBytes)) {
       spill();
     }
     if (empty) {

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RecentKeys {
   /** Enough for a whole change set with small keys. */
-  private static final long MOST_BYTES = 4 << 20;
+  static final int MOST_BYTES = 4 << 20;
 
   /** What a key takes besides its own bytes. */
   private static final int ENTRY_BYTES = 110;
@@ -55,8 +55,8 @@ final class RecentKeys {
     return keys.isEmpty();
   }
 
-  boolean isFull() {
-    return bytes >= MOST_BYTES;
+  boolean hasAtLeast(int most) {
+    return bytes >= most;
   }
 
   OptionalLong newestSeq(long table, byte[] key) {

@@ -104,7 +104,7 @@ public final class WriteSide implements AutoCloseable {
     this.commit = new Query(connection, "COMMIT");
 
     this.options = options;
-    this.pending = PendingKeys.open(connection);
+    this.pending = PendingKeys.open(connection, options);
     this.settled = new SettledLog(connection, tracker);
     this.books = Bookkeeping.open(connection);
     this.kept = new KeptRows(connection, options.clock(), options.conflictRows());

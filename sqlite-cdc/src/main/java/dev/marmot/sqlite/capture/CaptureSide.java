@@ -46,6 +46,9 @@ public final class CaptureSide implements AutoCloseable {
   /** The key histories need the heap, so parts that wait get only their limit divided by this. */
   private static final int PARTS_DIVISOR = 16;
 
+  /** So many deferred keys take about 20 KB of an entry. */
+  private static final int NAMED_KEYS = 1_000;
+
   private final Connection connection;
   private final BookkeepingMemory memory;
   private final InstantSource clock;
@@ -54,6 +57,7 @@ public final class CaptureSide implements AutoCloseable {
   private final SchemaTracker<CaptureTable> tracker;
   private final KeyOwnerships ownerships;
   private final KeptAway keptAway;
+  private final int namedKeys;
   private final Query base;
   private final IndexCapture indexes;
   private final DocumentWatch documents;
@@ -118,6 +122,7 @@ public final class CaptureSide implements AutoCloseable {
     this.documents = new DocumentWatch(connection, tracker, wal, this::sendsDocuments);
     this.keys = new PrimaryKeyState(connection, tracker, () -> writesAlone.getAsBoolean());
     this.keptAway = new KeptAway(connection);
+    this.namedKeys = options.bound(NAMED_KEYS);
     this.newestSeq = new Query(connection, "SELECT max(seq) FROM main.__marmot_change_log");
     this.mark = ChangeLog.mark(connection);
     this.uncertain = UncertainTable.any(connection);
@@ -155,7 +160,7 @@ public final class CaptureSide implements AutoCloseable {
 
   /** Up to where the file has taken all ordered rows, if it has applied this position. */
   public long takenUpTo(long position) throws SQLException {
-    return keptAway.deferred().getSinceMap().values().stream()
+    return keptAway.deferred(1).getSinceMap().values().stream()
         .mapToLong(since -> since - 1)
         .reduce(position, Math::min);
   }
@@ -406,7 +411,7 @@ public final class CaptureSide implements AutoCloseable {
             unfinished && !kept,
             complete ? schema.checksums(tracker.known().filter(known -> exact)) : List.of(),
             keys.with(part.rows(), at.afterSeq(), part.maxSeq(), complete),
-            kept ? keptAway.deferred() : DeferredKeys.getDefaultInstance());
+            kept ? keptAway.deferred(namedKeys) : DeferredKeys.getDefaultInstance());
     return indexes.addTo(changes, tracker.known(), at.afterSeq());
   }
 

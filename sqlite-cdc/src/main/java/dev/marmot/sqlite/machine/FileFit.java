@@ -125,11 +125,13 @@ final class FileFit implements Fit.Rules {
     }
     Optional<RowImage> seen = target.seen(row);
     Key waiting = new Key(row.image(), seen, Optional.empty(), ordered);
-    // The mirror must hear of a changed key, or it would take the row for a new one.
+    // The mirror must hear of a changed key, or it would take the row for a new one. It also logs a
+    // delete that a changed key has beaten.
+    boolean hasLeft = !row.image().edit().newKey().isEmpty();
     if (row.image().over()
         || target.newKey(row).isPresent()
         || (local.tombstone()
-            ? ordered.tombstone() || target.wasUpdatedLast(row)
+            ? ordered.tombstone() || hasLeft || target.wasUpdatedLast(row)
             : local.values().size() < local.shape().columns().size())) {
       return waiting;
     }

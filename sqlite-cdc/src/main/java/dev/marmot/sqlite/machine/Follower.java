@@ -175,7 +175,7 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
     Deferrals deferrals = target().deferrals();
     Predicate<RowImage> isDeferred = it -> deferrals.contains(tx.row(it));
     boolean meetsDeferred = deferrals.mayExist() && ordered.stream().anyMatch(isDeferred);
-    if (meetsDeferred && deferrals.count() > FEW_DEFERRED) {
+    if (meetsDeferred && deferrals.count() > target().bound(FEW_DEFERRED)) {
       Stream<RowImage> due =
           ordered.stream().filter(it -> !(isDeferred.test(it) && keepDeferred(tx.row(it))));
       write(List.of(), scratch().list(due), position);
@@ -312,8 +312,7 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
     boolean forgotten =
         !inserts
             && row.hidden().filter(it -> it.edit().replaces()).isEmpty()
-            && window.unseenReplacer(
-                    sent.keyHash(), changes.shown(sent.keyHash()), self, changes.file())
+            && window.unseenReplacer(sent.keyHash(), changes.shown(sent), self, changes.file())
                 != null;
     if (forgotten || (seen.filter(RowImage::tombstone).isPresent() && !inserts)) {
       return seen;
@@ -341,7 +340,7 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
     Deferrals deferrals = target().deferrals();
     long count = deferrals.count();
     if (deferrals.addApplied(appliedRows) >= ROWS_PER_RETRY * count
-        || (count <= FEW_DEFERRED && appliedRows > 0)
+        || (count <= target().bound(FEW_DEFERRED) && appliedRows > 0)
         || !target().hasBacklog()) {
       deferrals.retried();
       retry(tx.state().position());
@@ -357,7 +356,7 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
     // Nothing here is in their way, so the mirror has rejected them, too. The status shows that.
     for (RowImage ordered : deferred()) {
       ReplicaRow row = tx.row(ordered);
-      if (!target().isAlteredHere(row)) {
+      if (!target().isAlteredHere(row) && !target().isIndexedHere(row)) {
         row.unhide();
         row.unskip();
         target().deferrals().remove(row);

@@ -26,7 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.LongFunction;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -87,13 +87,14 @@ public final class Corrections {
     }
     incomplete.forEach(this::complete);
     long start = Math.max(window.start(), target.phase().decidedSince());
-    LongFunction<List<RowImage>> inverses = new EarlierValues(tx).unseenBy(changes, start);
+    Function<RowImage, List<RowImage>> inverses =
+        new EarlierValues(tx).unseenBy(changes, start, history);
     return ofRows(
         refused,
         row -> {
           List<RowImage> versions = new ArrayList<>();
           RowImage version = row;
-          for (RowImage inverse : inverses.apply(row.keyHash())) {
+          for (RowImage inverse : inverses.apply(row)) {
             version = RowPatches.apply(version, tx.row(inverse).image());
             versions.add(version);
           }

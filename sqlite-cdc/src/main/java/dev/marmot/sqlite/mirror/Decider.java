@@ -111,8 +111,8 @@ public final class Decider {
         update(row);
         continue;
       }
-      if (row.reusesKey() && next(row) == null && correction(row).isPresent()) {
-        update(delete(row)); // the row that it replaces is not under that key
+      if (contended && row.reusesKey() && next(row) == null) {
+        deleteElsewhere(row);
       }
       (formerKeys.containsKey(row.keyHash()) ? moved : created).add(row);
     }
@@ -131,6 +131,10 @@ public final class Decider {
       written = draft.fit().write(unique);
     }
     history.add(draft, contended ? replacedKeys() : Stream.empty());
+    draft.dropped().forEach(history::addToRemains);
+    if (!formerKeys.isEmpty()) {
+      new EarlierValues(tx).keepMoves(applying, draft.fit().changes());
+    }
     rows.stream()
         .map(tx::row)
         .filter(
@@ -140,6 +144,22 @@ public final class Decider {
         .filter(it -> it.stored().isEmpty())
         .forEach(ReplicaRow::delete); // the feed learns that the key was used
     return contended ? outcomes.decision() : Decision.NONE;
+  }
+
+  /** The row that an insert replaces may no longer be under that key. */
+  private void deleteElsewhere(RowImage insert) {
+    if (correction(insert).isPresent()) {
+      update(delete(insert));
+      return;
+    }
+    // A changed key wins over a delete. The entry names the present key, so that it can be
+    // restored.
+    history
+        .departure(insert)
+        .filter(it -> Change.moves(it.before(), it.after()))
+        .flatMap(history::successor)
+        .filter(it -> it.keyHash() != insert.keyHash())
+        .ifPresent(it -> lostDelete(it, origin(), window.originOf(it)));
   }
 
   private boolean isPaired(RowImage row) {
@@ -507,7 +527,7 @@ public final class Decider {
     RowImage row = arrived.sent().content();
     Optional<RowEvent> gone = departure(left);
     Optional<RowImage> first =
-        gone.flatMap(history::successor).filter(it -> tx.row(it).stored().isPresent());
+        gone.flatMap(history::successor).filter(it -> !ordered(tx, tx.row(it)).tombstone());
     if (first.filter(it -> it.keyHash() == row.keyHash()).isPresent()) {
       outcomes.joins(row);
       return add(arrived, row);

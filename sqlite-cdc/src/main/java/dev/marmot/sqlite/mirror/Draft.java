@@ -234,6 +234,10 @@ public final class Draft {
     }
   }
 
+  Collection<RowImage> dropped() {
+    return dropped.values();
+  }
+
   Optional<RowImage> droppedUnder(RowImage key) {
     return Optional.ofNullable(dropped.get(key.keyHash()));
   }

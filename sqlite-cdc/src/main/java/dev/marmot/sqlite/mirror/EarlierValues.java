@@ -8,6 +8,7 @@ import dev.marmot.sqlite.apply.ApplyTransaction;
 import dev.marmot.sqlite.apply.MergeTarget;
 import dev.marmot.sqlite.apply.MissingValues.Gap;
 import dev.marmot.sqlite.apply.ReplicaRow;
+import dev.marmot.sqlite.mirror.RowHistory.Stay;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -17,10 +18,11 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.LongFunction;
+import java.util.function.Function;
 import java.util.function.LongUnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 /**
  * The values that updates have replaced, for as long as the writer window has their positions. A
@@ -50,14 +52,35 @@ public record EarlierValues(ApplyTransaction tx) {
       if (isSeed(applying, row)) {
         inverses.add(row.keyOnly());
       } else if (edit.isWhole()) {
-        asPatch(tx.row(row)).ifPresent(patch -> inverses.add(inverse(patch)));
+        ReplicaRow written = tx.row(row);
+        written
+            .stored()
+            .flatMap(it -> asPatch(it, written))
+            .ifPresent(patch -> inverses.add(inverse(patch)));
       } else if (edit.isPatch() && edit.kind() != Edit.Kind.UPSERT && !edit.former().isEmpty()) {
         inverses.add(inverse(row));
       }
     }
+    add(applying, inverses);
+  }
+
+  private void add(Applying applying, List<RowImage> inverses) {
     if (!inverses.isEmpty()) {
       target().decisions().addInverses(applying.position(), applying.changes().file(), inverses);
     }
+  }
+
+  /** Call after the decision. A row can change its values together with its key. */
+  void keepMoves(Applying applying, List<Change> changes) {
+    List<RowImage> inverses = target().scratch().rows();
+    for (Change change : changes) {
+      if (!change.isDerived() && Change.moves(change.former(), change.row())) {
+        asPatch(change.former(), tx.row(change.row()))
+            .filter(it -> !it.edit().former().isEmpty())
+            .ifPresent(it -> inverses.add(inverse(it)));
+      }
+    }
+    target().scratch().pages(inverses).forEach(page -> add(applying, page));
   }
 
   private boolean isSeed(Applying applying, RowImage row) {
@@ -66,9 +89,9 @@ public record EarlierValues(ApplyTransaction tx) {
         && tx.row(row).stored().isEmpty();
   }
 
-  private Optional<RowImage> asPatch(ReplicaRow row) {
+  private Optional<RowImage> asPatch(RowImage before, ReplicaRow row) {
     RowImage image = row.image();
-    return row.stored()
+    return Optional.of(before)
         .filter(
             it -> it.shape().equals(image.shape()) && it.values().size() == image.values().size())
         .flatMap(it -> target().groups(row).map(groups -> groups.diff(it.values(), image.values())))
@@ -124,20 +147,26 @@ public record EarlierValues(ApplyTransaction tx) {
   }
 
   /**
-   * By the key hashes of these rows, the inverses of all other files from a position on, the newest
-   * first.
+   * For each of these rows, the inverses of all other files from a position on, the newest first.
    */
-  LongFunction<List<RowImage>> since(List<RowImage> rows, long oldest, long file) {
-    Set<Long> wanted = rows.stream().map(RowImage::keyHash).collect(Collectors.toSet());
-    return find(oldest, file, keyHash -> wanted.contains(keyHash) ? oldest - 1 : Long.MAX_VALUE);
+  Function<RowImage, List<RowImage>> since(
+      List<RowImage> rows, long oldest, long file, RowHistory history) {
+    Set<Long> wanted =
+        rows.stream()
+            .flatMap(it -> history.stays(it).stream())
+            .map(Stay::keyHash)
+            .collect(Collectors.toSet());
+    return find(
+        oldest, file, history, keyHash -> wanted.contains(keyHash) ? oldest - 1 : Long.MAX_VALUE);
   }
 
   /**
-   * By key hash, the patches that undo the updates which an origin had not seen, the newest first.
+   * For a row, the patches that undo the updates which an origin had not seen, the newest first.
    */
-  LongFunction<List<RowImage>> unseenBy(ChangeSet changes, long windowStart) {
+  Function<RowImage, List<RowImage>> unseenBy(
+      ChangeSet changes, long windowStart, RowHistory history) {
     long oldest = Math.max(windowStart, changes.shownOfAll() + 1);
-    return find(oldest, changes.file(), changes::shownOrOthers);
+    return find(oldest, changes.file(), history, changes::shownOrOthers);
   }
 
   /** The keys that each migration has inserted which an origin had not seen, the oldest first. */
@@ -158,9 +187,10 @@ public record EarlierValues(ApplyTransaction tx) {
   }
 
   /** The history can be larger than the heap. */
-  private LongFunction<List<RowImage>> find(long oldest, long file, LongUnaryOperator seen) {
+  private Function<RowImage, List<RowImage>> find(
+      long oldest, long file, RowHistory history, LongUnaryOperator seen) {
     Map<Long, Long> counts = target().scratch().map();
-    Map<Place, RowImage> found = target().scratch().map();
+    Map<Place, Inverse> found = target().scratch().map();
     target()
         .decisions()
         .forEachInverse(
@@ -169,14 +199,23 @@ public record EarlierValues(ApplyTransaction tx) {
             (inverse, position) -> {
               if (!inverse.tombstone() && position > seen.applyAsLong(inverse.keyHash())) {
                 long count = counts.merge(inverse.keyHash(), 1L, Long::sum);
-                found.put(new Place(inverse.keyHash(), count), inverse);
+                found.put(new Place(inverse.keyHash(), count), new Inverse(position, inverse));
               }
             });
-    return keyHash ->
-        LongStream.rangeClosed(1, counts.getOrDefault(keyHash, 0L))
-            .mapToObj(number -> Objects.requireNonNull(found.get(new Place(keyHash, number))))
+    Function<Stay, Stream<Inverse>> during =
+        stay ->
+            LongStream.rangeClosed(1, counts.getOrDefault(stay.keyHash(), 0L))
+                .mapToObj(
+                    number -> Objects.requireNonNull(found.get(new Place(stay.keyHash(), number))))
+                .filter(it -> stay.includes(it.position()));
+    return row ->
+        history.stays(row).stream()
+            .flatMap(during)
+            .map(it -> it.patch().under(row.key(), row.keyHash()))
             .toList();
   }
 
   private record Place(long keyHash, long number) {}
+
+  private record Inverse(long position, RowImage patch) {}
 }

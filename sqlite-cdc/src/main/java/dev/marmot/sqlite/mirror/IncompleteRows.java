@@ -13,7 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.LongFunction;
+import java.util.function.Function;
 
 /**
  * Finds the values of the ordered rows that the author of a schema change had not seen, and to
@@ -64,11 +64,11 @@ final class IncompleteRows {
     }
     changes.rows().forEach(it -> authors.put(it.keyHash(), it));
     long oldest = Math.max(seen + 1, Math.max(window.start(), tx.merging().phase().decidedSince()));
-    LongFunction<List<RowImage>> inverses =
-        new EarlierValues(tx).since(rows, oldest, changes.file());
+    Function<RowImage, List<RowImage>> inverses =
+        new EarlierValues(tx).since(rows, oldest, changes.file(), history);
     return rows.stream()
         .sorted(Comparator.comparingLong(RowImage::keyHash))
-        .flatMap(it -> complete(it, inverses.apply(it.keyHash())).stream())
+        .flatMap(it -> complete(it, inverses.apply(it)).stream())
         .filter(
             it -> !it.nulls().isEmpty() || it.wanted().filter(it.ordered()::sameContent).isEmpty())
         .toList();

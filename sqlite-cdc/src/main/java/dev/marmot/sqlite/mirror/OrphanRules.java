@@ -314,7 +314,7 @@ final class OrphanRules {
                 child
                     .reference()
                     .of(it)
-                    .map(values -> child.reference().parent(values).isPresent())
+                    .map(values -> usedParents.isIntact(child.reference(), values))
                     .orElse(true))
         .noneMatch(it -> give(change, Optional.of(it), child, fate))) {
       return false;

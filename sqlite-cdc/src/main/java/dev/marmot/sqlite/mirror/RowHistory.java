@@ -5,6 +5,7 @@ import dev.marmot.sqlite.ColumnGroups;
 import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.RowEvent;
 import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.RowPatches;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.WriterEntry;
 import dev.marmot.sqlite.apply.ApplyTransaction;
@@ -214,9 +215,39 @@ public final class RowHistory {
         .isPresent();
   }
 
-  /** The whole row that an event has deleted, if that is kept and still has its table's columns. */
+  /**
+   * The whole row that an event has deleted, with the updates that came too late, if that is kept
+   * and still has its table's columns.
+   */
   Optional<RowImage> remains(RowEvent event) {
-    return log.remains(event).filter(it -> tx.row(it).image().shape().equals(it.shape()));
+    return log.remains(event)
+        .map(
+            row ->
+                log.ofKey(laterRemains(event).keyHash(), event.position() - 1).reversed().stream()
+                    .findFirst()
+                    .flatMap(log::remains)
+                    .orElse(row))
+        .filter(it -> tx.row(it).image().shape().equals(it.shape()));
+  }
+
+  /** A child may yet bring back the row of an update that has lost to a delete. */
+  void addToRemains(RowImage update) {
+    if (update.edit().claims() || !mayReturn(update)) {
+      return;
+    }
+    RowEvent delete =
+        departure(update).filter(it -> !it.kind().isOfOrigin()).map(this::last).orElse(null);
+    RowImage row = delete == null ? null : remains(delete).orElse(null);
+    if (delete != null
+        && row != null
+        && row.keyHash() == update.keyHash()
+        && RowPatches.overwritten(row, update).isEmpty()) {
+      RowImage now = RowPatches.apply(row, update);
+      if (!matters(row, now) && !tx.merging().violatesCheck(tx.row(now))) {
+        RowImage key = laterRemains(delete);
+        log.addDelete(event(0, RowEvent.Kind.CHANGED, key, key), now);
+      }
+    }
   }
 
   /**
@@ -297,6 +328,12 @@ public final class RowHistory {
         .under(delete.after().key(), ~delete.after().keyHash() + delete.position());
   }
 
+  /** Under this key stand the later versions of a deleted row. No event is ever changed. */
+  private static RowImage laterRemains(RowEvent delete) {
+    RowImage grave = grave(delete);
+    return grave.under(grave.key(), Long.reverse(grave.keyHash()));
+  }
+
   /** Stands between two keys of a row, so that rows can exchange their keys. */
   private static RowImage transit(RowImage former) {
     return former.under(former.key(), ~former.keyHash());
@@ -324,6 +361,27 @@ public final class RowHistory {
       key = step.get().before();
       before = step.get().id();
     }
+  }
+
+  /** A row has had a key from one position until before another. */
+  record Stay(long keyHash, long from, long before) {
+    boolean includes(long position) {
+      return position >= from && position < before;
+    }
+  }
+
+  /** The present key of a stored row, and then those that it has left unseen. */
+  List<Stay> stays(RowImage row) {
+    List<Stay> stays = new ArrayList<>(1);
+    Stay stay = new Stay(row.keyHash(), 0, Long.MAX_VALUE);
+    for (RowEvent step : steps(row)) {
+      if (!step.kind().isOfOrigin() && Change.moves(step.before(), step.after())) {
+        stays.add(new Stay(stay.keyHash(), step.position(), stay.before()));
+        stay = new Stay(step.before().keyHash(), 0, step.position());
+      }
+    }
+    stays.add(stay);
+    return stays;
   }
 
   private static boolean isUnder(RowImage row, long keyHash) {

@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.mirror;
 
+import com.google.common.base.Predicates;
 import com.google.common.collect.Maps;
 import dev.marmot.sqlite.ChangeSet;
 import dev.marmot.sqlite.ColumnGroups;
@@ -87,7 +88,7 @@ public final class RowStates {
     return (sent.edit().kind() == Edit.Kind.INSERT || sent.edit().kind() == Edit.Kind.UPSERT)
         ? null
         : window.unseenReplacer(
-            sent.keyHash(), changes().shown(sent.keyHash()), changes().origin(), changes().file());
+            sent.keyHash(), changes().shown(sent), changes().origin(), changes().file());
   }
 
   /** Not if the table is missing here, or the stored row is too large to be read. */
@@ -134,10 +135,20 @@ public final class RowStates {
       return null;
     }
     RowImage sent = row.image();
-    Map<Integer, Write> rivals = withoutMigrated(row, groups, times.rivals(sent, key));
+    Map<Integer, Write> rivals = times.rivals(sent, key);
+    List<Integer> added = List.of();
+    if (!rivals.isEmpty() && isMigrated(row)) {
+      // No other write supplies a new column, and a row that was only converted has no time.
+      added = target().addedColumns(sent);
+      groups = groups.apart(added);
+      rivals =
+          sent.writtenMillis() == 0
+              ? Map.of()
+              : Maps.filterKeys(rivals, Predicates.not(added::contains));
+    }
     boolean checked =
         target().keeps(MergeRule.SUMS_ARE_CHECKED)
-            && (!groups.counters().isEmpty() || target().hasExpressions(row));
+            && (!groups.counters().isEmpty() || !added.isEmpty() || target().hasExpressions(row));
     boolean outdated = isOutdated(sent, key, rivals);
     return checked || outdated || !rivals.isEmpty()
         ? new Resolver.Checks(
@@ -145,20 +156,9 @@ public final class RowStates {
         : null;
   }
 
-  /**
-   * A migration's rows have no time, and their groups may have new columns, whose values no other
-   * write supplies.
-   */
-  private Map<Integer, Write> withoutMigrated(
-      ReplicaRow row, ColumnGroups groups, Map<Integer, Write> rivals) {
-    if (rivals.isEmpty()
-        || changes().schema().isEmpty()
-        || !target().isAlteredAfter(row, 0, applying.position() - 1)) {
-      return rivals;
-    }
-    return Maps.filterKeys(
-        rivals,
-        column -> row.image().writtenMillis() != 0 && groups.groups().contains(List.of(column)));
+  private boolean isMigrated(ReplicaRow row) {
+    return !changes().schema().isEmpty()
+        && target().isAlteredAfter(row, 0, applying.position() - 1);
   }
 
   /**

@@ -28,7 +28,9 @@ record UpdatedRows(MergeTarget target, Draft draft, RowHistory history, Applying
     return ((target.overwrites(table)
                 && !meetsChangedKey(update, ordered)
                 && !(changesKey && history.isInserted(ordered)))
-            || (replacer.sort() == WriterEntry.Sort.DELETED && target.keepsUpdatedRows(table)))
+            || (ordered.tombstone()
+                && replacer.sort() == WriterEntry.Sort.DELETED
+                && target.keepsUpdatedRows(table)))
         && replacer.origin() != 0
         && !(update.tombstone() && ordered.tombstone())
         && !update.resent()

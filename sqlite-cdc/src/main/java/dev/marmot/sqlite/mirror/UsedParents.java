@@ -155,8 +155,8 @@ final class UsedParents {
         && constraints.collisions(row).isEmpty();
   }
 
-  /** Whether the values still name the row that they named when their child was deleted. */
-  private boolean isIntact(Reference reference, List<SqliteValue> values) {
+  /** Whether the values still name the row that they named when their child had them last. */
+  boolean isIntact(Reference reference, List<SqliteValue> values) {
     return reference.parent(values).isPresent()
         && vacancies.of(reference, values).isEmpty()
         && history

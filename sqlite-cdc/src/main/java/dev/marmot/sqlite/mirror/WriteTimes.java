@@ -208,9 +208,7 @@ record WriteTimes(ApplyTransaction tx, WriterWindow window, Applying applying) {
    * but not those that the origin had seen when it wrote the former value.
    */
   private long seen(RowImage patch, long former) {
-    return patch.over()
-        ? own(former, -1).map(Write::seen).orElse(-1L)
-        : changes().shown(patch.keyHash());
+    return patch.over() ? own(former, -1).map(Write::seen).orElse(-1L) : changes().shown(patch);
   }
 
   /** The insert that has made this very row, for each of its columns. */

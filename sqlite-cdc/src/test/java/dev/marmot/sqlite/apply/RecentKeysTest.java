@@ -68,15 +68,15 @@ class RecentKeysTest {
   void largeKeys_fillIt_untilTheyAreGone() {
     byte[] large = new byte[1 << 20];
     for (int table = 0; table < 4; table++) {
-      assertThat(keys.isFull()).isFalse();
+      assertThat(keys.hasAtLeast(RecentKeys.MOST_BYTES)).isFalse();
       keys.put(table, large, 1);
       keys.put(table, large, 2);
     }
     keys.commit();
-    assertThat(keys.isFull()).isTrue();
+    assertThat(keys.hasAtLeast(RecentKeys.MOST_BYTES)).isTrue();
     keys.removeUpTo(2);
-    assertThat(keys.isFull()).isFalse();
+    assertThat(keys.hasAtLeast(RecentKeys.MOST_BYTES)).isFalse();
     keys.rollBack();
-    assertThat(keys.isFull()).isTrue();
+    assertThat(keys.hasAtLeast(RecentKeys.MOST_BYTES)).isTrue();
   }
 }

@@ -216,10 +216,11 @@ public final class RowEdits {
 
   /** Under a deferred key, the file has not had the mirror's row. */
   private @Nullable RowImage earlier(KeyHistory history, long maxSeq) throws SQLException {
-    if (!deferred.containsSince(history.keyHash())) {
+    boolean mayBeDeferred = deferred.hasOthersSince() || deferred.containsSince(history.keyHash());
+    List<RowImage> kept = mayBeDeferred ? shadowed.under(history.key(), false) : List.of();
+    if (kept.isEmpty()) {
       return versions.at(history, maxSeq, base);
     }
-    List<RowImage> kept = shadowed.under(history.key(), false);
     return kept.size() == 2 ? history.advance(kept.get(1), versions.applied(), maxSeq) : null;
   }
 

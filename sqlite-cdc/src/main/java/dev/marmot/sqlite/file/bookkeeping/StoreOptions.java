@@ -33,6 +33,8 @@ import java.util.function.Supplier;
  * @param schema how changes of the schema replicate; empty for a scratch copy, which no other node
  *     follows
  * @param historyBytes heap for pending keys and their versions in flight; the rest waits on disk
+ * @param maxBound no bound on deferred, pending or lagging rows exceeds this; only the simulation
+ *     sets it
  * @param leftOut empty, except in the simulation
  */
 public record StoreOptions(
@@ -47,6 +49,7 @@ public record StoreOptions(
     Optional<KeyOwner> keysOf,
     Optional<SchemaPace> schema,
     long historyBytes,
+    int maxBound,
     Set<MergeRule> leftOut) {
   /** Most rows of the conflict log unless set otherwise. */
   public static final int DEFAULT_CONFLICT_ROWS = SharedOptions.DEFAULT.conflictRows();
@@ -81,6 +84,7 @@ public record StoreOptions(
         Optional.empty(),
         Optional.empty(),
         Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 8),
+        Integer.MAX_VALUE,
         Set.of());
   }
 
@@ -151,6 +155,16 @@ public record StoreOptions(
     return with(next -> next.historyBytes = bytes);
   }
 
+  /** One of Marmot's bounds, as it holds under these options. */
+  public int bound(int usual) {
+    return Math.min(usual, maxBound);
+  }
+
+  /** For the simulation. */
+  public StoreOptions withMaxBound(int bound) {
+    return with(next -> next.maxBound = bound);
+  }
+
   /** For the simulation. */
   public StoreOptions without(Set<MergeRule> rules) {
     return with(next -> next.leftOut = Set.copyOf(rules));
@@ -184,6 +198,7 @@ public record StoreOptions(
         next.keysOf,
         next.schema,
         next.historyBytes,
+        next.maxBound,
         next.leftOut);
   }
 
@@ -197,6 +212,7 @@ public record StoreOptions(
     private Optional<KeyOwner> keysOf = keysOf();
     private Optional<SchemaPace> schema = schema();
     private long historyBytes = historyBytes();
+    private int maxBound = maxBound();
     private Set<MergeRule> leftOut = leftOut();
   }
 }

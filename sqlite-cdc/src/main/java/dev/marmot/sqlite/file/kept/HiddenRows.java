@@ -56,8 +56,9 @@ public final class HiddenRows implements AutoCloseable {
     return images;
   }
 
-  /** Adds those values to the image that is kept under a key; both have the same columns. */
+  /** Keeps an image with those values; both have the same columns. */
   public void addSeen(RowKey key, RowImage image, RowImage seen) throws SQLException {
+    any = true;
     Images.bind(add, key).bind(3, Images.bytes(List.of(image, seen))).updateOnce();
   }
 

@@ -15,8 +15,6 @@ import java.util.List;
  * write has not seen it. Confined to the thread of its connection.
  */
 public final class KeptAway implements AutoCloseable {
-  /** So many take about 20 KB of an entry. */
-  private static final int MOST_NAMED = 1_000;
 
   private final Query deferred;
   private final Query any;
@@ -77,12 +75,12 @@ public final class KeptAway implements AutoCloseable {
     return rows;
   }
 
-  /** What a change set says of the deferred keys. */
-  public DeferredKeys deferred() throws SQLException {
+  /** What a change set says of the deferred keys, if it names at most so many. */
+  public DeferredKeys deferred(int most) throws SQLException {
     DeferredKeys.Builder keys = DeferredKeys.newBuilder();
     deferred.whileTrue(
         row -> {
-          if (keys.getSinceCount() < MOST_NAMED) {
+          if (keys.getSinceCount() < most) {
             keys.putSince(Images.of(row.bytes(0)).keyHash(), row.number(1));
           } else {
             keys.setOthersSince(row.number(1));

@@ -52,10 +52,10 @@ final class MirrorLag {
     if (mirror == null
         || !mirror.standing().mayLag()
         || Math.max(mirror.position(), lead.position()) < file
-        || (rows() + rows > SHORT_LAG_ROWS && store.pendingChanges() > 0)) {
+        || (rows() + rows > bound(SHORT_LAG_ROWS) && store.pendingChanges() > 0)) {
       return keeper.reaches(position);
     }
-    return (rows() <= MAX_LAG_ROWS || keeper.reaches(file))
+    return (rows() <= bound(MAX_LAG_ROWS) || keeper.reaches(file))
         && (lead.extend(file, position, rows) || keeper.reaches(position));
   }
 
@@ -87,14 +87,14 @@ final class MirrorLag {
 
   /** Catches up now if that would take too long under the application's write lock. */
   void shorten() {
-    if (rows() > SHORT_LAG_ROWS) {
+    if (rows() > bound(SHORT_LAG_ROWS)) {
       catchUp(filePosition());
     }
   }
 
   /** Whether the file will soon have to wait. */
   boolean isFar() {
-    return rows() > MAX_LAG_ROWS / 2;
+    return rows() > bound(MAX_LAG_ROWS) / 2;
   }
 
   /**
@@ -140,6 +140,10 @@ final class MirrorLag {
   /** The mirror has reached the file's position. */
   void caughtUp() {
     skipRefusedSince = null;
+  }
+
+  private int bound(int rows) {
+    return store.options().bound(rows);
   }
 
   private long rows() {

@@ -149,6 +149,7 @@ final class SqliteProcess implements AutoCloseable {
             server.time)
         // In some schedules every pending key is beyond the limit, as in a long backlog.
         .withHistoryBytes(mix.seed() % 8 == 7 ? 0 : defaults.historyBytes())
+        .withMaxBound(mix.seed() % 4 == 3 ? 2 : defaults.maxBound())
         .withKeysOf(new KeyOwner(server.id, Set.of(1, 2, 3)))
         .withSchema(
             new SchemaPace(

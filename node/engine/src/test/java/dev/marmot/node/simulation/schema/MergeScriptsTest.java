@@ -148,7 +148,7 @@ final class MergeScriptsTest {
   }
 
   private static MigratingNode withHeap(MigratingNode node, List<String> script) {
-    return script.contains("parts") ? node.withHistoryBytes(0) : node;
+    return script.contains("parts") ? node.withHistoryBytes(0).withMaxBound(1) : node;
   }
 
   private static MigratingNode withKeys(MigratingNode node, List<String> script) {
@@ -211,6 +211,7 @@ final class MergeScriptsTest {
       case "mirror" -> losesMirror = true;
       case "later" -> cluster.pause(Duration.ofSeconds(10));
       case "losers" -> checkLosers(cluster, line);
+      case "print" -> cluster.describeLog(-1).forEach(System.out::println);
       case "stall" -> cluster.logs.stall();
       case "pack" -> cluster.orderPacked();
       case "resume" -> cluster.logs.resume();

@@ -25,6 +25,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -247,6 +248,15 @@ final class MergingCluster implements AutoCloseable {
           .as("orphans in the feed at position %d", piece.getPosition())
           .isSubsetOf(Shop.read(file(1), orphans));
     }
+  }
+
+  /** The change sets of the order log after a position, a line each. */
+  List<String> describeLog(long after) {
+    List<String> lines = new ArrayList<>();
+    new SerialOracle(logs, new HashMap<>(), lines).catchUp();
+    return lines.stream()
+        .filter(it -> Long.parseLong(it.substring(0, it.indexOf(':'))) > after)
+        .toList();
   }
 
   boolean hasSeed() {

@@ -353,6 +353,12 @@ final class MigratingNode implements AutoCloseable {
     return this;
   }
 
+  MigratingNode withMaxBound(int bound) {
+    UnaryOperator<StoreOptions> before = configured;
+    configured = options -> before.apply(options).withMaxBound(bound);
+    return this;
+  }
+
   MirrorKeeper mirror() {
     return life().mirror();
   }

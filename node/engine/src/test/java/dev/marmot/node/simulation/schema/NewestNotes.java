@@ -13,7 +13,7 @@ final class NewestNotes {
   private final List<Write> writes = new ArrayList<>();
 
   /** A commit that has written a row, and perhaps its note. */
-  record Write(String row, int node, long millis, String before, String after) {
+  record Write(String row, int node, long millis, String before, String after, boolean changesKey) {
     boolean setsNote() {
       return !before.equals(after);
     }
@@ -50,8 +50,9 @@ final class NewestNotes {
   }
 
   /**
-   * Whether another node has a write that is no older, and that the note's writer had not seen. The
-   * writes that one node makes of a row can travel together, and then all have the newest time.
+   * Whether another node has a write that is no older, by its clock or in truth, and that the
+   * note's writer had not seen. The writes that one node makes of a row can travel together, and
+   * then all have the newest time. A changed key wins over any update, as a delete does.
    *
    * @param whole whether a write of any column replaces the note
    */
@@ -61,8 +62,13 @@ final class NewestNotes {
             loser ->
                 of(row)
                     .filter(it -> it.node() != loser.node())
-                    .filter(it -> whole || (it.setsNote() && !hasSeen(loser, it)))
-                    .anyMatch(it -> lastMillis(row, it.node()) >= loser.millis()));
+                    .filter(
+                        it -> whole || it.changesKey() || (it.setsNote() && !hasSeen(loser, it)))
+                    .anyMatch(
+                        it ->
+                            it.changesKey()
+                                || lastMillis(row, it.node()) >= loser.millis()
+                                || writes.indexOf(it) > writes.indexOf(loser)));
   }
 
   private boolean hasSeen(Write write, Write earlier) {

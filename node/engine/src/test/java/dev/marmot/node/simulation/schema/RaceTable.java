@@ -41,6 +41,10 @@ record RaceTable(
    */
   record Link(boolean offered, boolean used) {}
 
+  boolean restrictsDeletes() {
+    return sql.matches("(?s).*ON DELETE (NO ACTION|RESTRICT).*");
+  }
+
   static final String COLUMNS = "id, ref, code, place, live, n, note, born";
 
   /** It cannot be computed for one pair of values, which a merge can bring together. */

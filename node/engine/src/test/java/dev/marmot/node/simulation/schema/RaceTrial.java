@@ -2,6 +2,7 @@ package dev.marmot.node.simulation.schema;
 
 import static dev.marmot.node.simulation.schema.RaceValues.text;
 
+import com.google.common.base.Splitter;
 import com.google.common.base.Throwables;
 import com.google.common.collect.HashMultimap;
 import com.google.common.collect.SetMultimap;
@@ -28,6 +29,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -54,6 +56,7 @@ final class RaceTrial implements AutoCloseable {
 
   private final Limits limits;
   private RaceValues values;
+  private RaceDeletes deletes = new RaceDeletes(tables);
   private boolean migrated;
   private final MergingCluster cluster;
 
@@ -98,27 +101,33 @@ final class RaceTrial implements AutoCloseable {
   /**
    * @param historyBytes heap for key histories and for the collections of a decision
    */
-  private record Limits(int partRows, int windowKeys, long historyBytes) {
-    static final Limits LARGE = new Limits(MigratingNode.MANY_ROWS, 100_000, 32 << 20);
+  private record Limits(int partRows, int windowKeys, long historyBytes, int bound) {
+    static final Limits LARGE =
+        new Limits(MigratingNode.MANY_ROWS, 100_000, 32 << 20, Integer.MAX_VALUE);
 
     static Limits draw(Random random) {
       return new Limits(
           RaceTable.any(random, List.of(2, 2, 3, LARGE.partRows)),
           RaceTable.any(random, List.of(1, 5, 5, LARGE.windowKeys)),
-          RaceTable.any(random, List.of(0L, 2_000L, 20_000L, LARGE.historyBytes)));
+          RaceTable.any(random, List.of(0L, 2_000L, 20_000L, LARGE.historyBytes)),
+          RaceTable.any(random, List.of(1, 1, 3, LARGE.bound)));
     }
 
     MigratingNode of(MigratingNode node) {
       return node.withParts(partRows)
           .withWindow(windowKeys, ProtocolRules.ALL.maxWindowKeys())
-          .withHistoryBytes(historyBytes);
+          .withHistoryBytes(historyBytes)
+          .withMaxBound(bound);
     }
   }
 
-  private record Row(String table, String text, long counter, String parent, Version version) {}
+  /**
+   * @param text its quoted values, with commas between them
+   */
+  record Row(String table, String text, long counter, String parent, Version version) {}
 
   /** The two columns of a row that no constraint uses, so that no undo concerns them. */
-  private record Version(String table, String name, String note, long counter) {}
+  record Version(String table, String name, String note, long counter) {}
 
   RaceTrial(Path place, long seed) throws SQLException {
     this.random = new Random(new SplittableRandom(seed).nextLong());
@@ -187,7 +196,8 @@ final class RaceTrial implements AutoCloseable {
     replaced.clear();
     parents.clear();
     notes.clear();
-    before.forEach((name, row) -> parents.put(name, row.parent()));
+    deletes = new RaceDeletes(tables);
+    before.forEach(this::saw);
     Arrays.fill(keys, born);
     born += 100;
     try {
@@ -261,9 +271,14 @@ final class RaceTrial implements AutoCloseable {
   }
 
   private void migrate(int id) throws SQLException {
-    String sql = RaceTable.any(random, tables).migrate(random, born++);
+    RaceTable table = RaceTable.any(random, tables);
+    String sql = table.migrate(random, born++);
+    long millis = cluster.time.millis(id);
     if (commit(id, sql)) {
       migrated = true;
+      Map<String, Row> rows = rows(cluster.file(id));
+      noteWrites(
+          id, millis, rows, rows, it -> sql.contains("UPDATE") && it.table().equals(table.name()));
       steps.add(id + " runs BEGIN; " + sql + "; COMMIT");
     }
   }
@@ -307,8 +322,16 @@ final class RaceTrial implements AutoCloseable {
       Map<String, Row> after = rows(cluster.file(id));
       before.keySet().stream().filter(it -> !after.containsKey(it)).forEach(deleted::add);
       after.keySet().stream().filter(it -> !before.containsKey(it)).forEach(inserted::add);
-      after.forEach((name, row) -> parents.put(name, row.parent()));
-      noteWrites(id, millis, sql, before, after);
+      before.forEach(deletes::saw);
+      after.forEach(this::saw);
+      deletes.deleted(id, Sets.difference(before.keySet(), after.keySet()));
+      String committed = sql;
+      noteWrites(
+          id,
+          millis,
+          before,
+          after,
+          it -> committed.matches("(?s).*born=" + it.version().name() + "\\b.*"));
       written.addAll(Sets.difference(versions(after), versions(before)));
       replaced.addAll(Sets.difference(versions(before), versions(after)));
       after.forEach(
@@ -318,18 +341,35 @@ final class RaceTrial implements AutoCloseable {
     }
   }
 
+  private void saw(String name, Row row) {
+    parents.put(name, row.parent());
+    deletes.saw(name, row);
+  }
+
   /** A statement also writes a row if it leaves its values as they are. */
   private void noteWrites(
-      int id, long millis, String sql, Map<String, Row> before, Map<String, Row> after) {
+      int id, long millis, Map<String, Row> before, Map<String, Row> after, Predicate<Row> named) {
     after.forEach(
         (name, row) -> {
           Row old = before.getOrDefault(name, row);
-          if (!row.equals(before.get(name)) || sql.matches("(?s).*born=" + name + "\\b.*")) {
+          if (!row.equals(before.get(name)) || named.test(row)) {
             notes.wrote(
                 new NewestNotes.Write(
-                    name, id, millis, old.version().note(), row.version().note()));
+                    name,
+                    id,
+                    millis,
+                    old.version().note(),
+                    row.version().note(),
+                    !key(old).equals(key(row))));
           }
         });
+  }
+
+  private List<String> key(Row row) {
+    boolean composite =
+        tables.stream()
+            .anyMatch(it -> it.name().equals(row.table()) && it.key() == RaceTable.Key.COMPOSITE);
+    return Splitter.on(',').splitToList(row.text()).subList(0, composite ? 2 : 1);
   }
 
   private static Set<Version> versions(Map<String, Row> rows) {
@@ -416,9 +456,20 @@ final class RaceTrial implements AutoCloseable {
         });
     judgeValues(entries);
     judgeFirstClaims(after, entries);
+    judgeDeletes(after, entries);
     judgeNotes(after, entries);
     judgeWholeRows(versions(before), versions(after), entries);
     entries.forEach(it -> earlier.add(MergingCluster.identity(it)));
+  }
+
+  /** A parent that is in use is deleted only by a cascade, and a delete that has lost is logged. */
+  private void judgeDeletes(Map<String, Row> after, List<Conflict> entries) throws SQLException {
+    after.forEach(deletes::saw);
+    for (Row row : deletes.undoneSilently(after, entries)) {
+      expect(isDisposable(row.table()), "a delete lost without an entry", row);
+    }
+    List<String> used = deletes.ofUsedParents(cluster.file(1), after.keySet(), entries);
+    expect(used.isEmpty() || migrated, "a parent in use is deleted", used);
   }
 
   /** A value belongs to the newest write. */
@@ -430,7 +481,6 @@ final class RaceTrial implements AutoCloseable {
         String note = text(entry.losing(), "note");
         expect(
             deleted.contains(name)
-                || hasLeftItsKey(entries, entry)
                 || notes.mayLose(name, note, whole.containsKey(entry.losing().table())),
             "a note overwritten by no newer write",
             name);
@@ -456,16 +506,6 @@ final class RaceTrial implements AutoCloseable {
                 name);
           }
         });
-  }
-
-  /** A changed key wins over an update, as a delete does, also where another row takes the key. */
-  private static boolean hasLeftItsKey(List<Conflict> entries, Conflict entry) {
-    return entries.stream()
-        .anyMatch(
-            it ->
-                it.reason() == Conflict.Reason.DELETED
-                    && it.position() == entry.position()
-                    && it.losing().sameContent(entry.losing()));
   }
 
   /** Marmot invents no value, and every write that has lost is in the log. */
@@ -575,6 +615,7 @@ final class RaceTrial implements AutoCloseable {
           .append(cluster.describe(id, tables.stream().map(RaceTable::name).toList()))
           .append('\n');
     }
+    cluster.describeLog(start).forEach(it -> story.append(it).append('\n'));
     newEntries()
         .forEach(
             it ->
@@ -583,10 +624,10 @@ final class RaceTrial implements AutoCloseable {
                         .formatted(
                             it.reason(),
                             it.losing().table(),
-                            it.losing().key(),
+                            SerialOracle.texts(it.losing().key()),
                             it.lostColumns(),
-                            it.losing().values(),
-                            it.position() - start)));
+                            SerialOracle.texts(it.losing().values()),
+                            it.position())));
     return story.toString();
   }
 

@@ -77,7 +77,15 @@ final class RaceValues {
   }
 
   static String text(RowImage image, String column) {
-    return switch (image.values().get(image.shape().columns().indexOf(column))) {
+    int key = image.shape().keyColumns().indexOf(column);
+    return text(
+        key < 0
+            ? image.values().get(image.shape().columns().indexOf(column))
+            : image.key().get(key));
+  }
+
+  static String text(SqliteValue value) {
+    return switch (value) {
       case SqliteValue.Int number -> String.valueOf(number.value());
       case SqliteValue.Text text -> new String(text.bytes(), StandardCharsets.UTF_8);
       default -> "NULL";

@@ -11,6 +11,7 @@ import dev.marmot.sqlite.Plan;
 import dev.marmot.sqlite.ProtocolRules;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.SqliteValue;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -125,11 +126,13 @@ final class SerialOracle {
       }
       for (ChangeSet changes : sets) {
         trace.add(
-            "%d: n%d, base %d, to %d: %s"
+            "%d: n%d, base %d, all shown to %d, watermark %d, to %d: %s"
                 .formatted(
                     entry.index(),
                     changes.origin(),
                     changes.base(),
+                    changes.shownOfAll(),
+                    changes.watermark().orElse(-1),
                     changes.maxSeq(),
                     changes.rows().stream().map(SerialOracle::describe).toList()));
         last.put(changes.origin(), changes.applied());
@@ -239,17 +242,21 @@ final class SerialOracle {
   }
 
   static String describe(RowImage row) {
-    return "%s %s %s %s%s%s%s"
+    return "%s %s %s %s%s%s%s%s"
         .formatted(
             row.edit().kind(),
             row.table(),
-            row.key(),
-            row.values(),
+            texts(row.key()),
+            texts(row.values()),
             row.edit().former().stream()
-                .map(it -> " @" + it.column() + "=" + it.value())
+                .map(it -> " @" + it.column() + "=" + RaceValues.text(it.value()))
                 .collect(Collectors.joining()),
+            row.edit().newKey().isEmpty() ? "" : " to " + texts(row.edit().newKey()),
             row.over() ? " over" : "",
-            row.resent() ? " resent" : "")
-        .replaceAll("Int\\[value=(-?\\d+)]", "$1");
+            row.resent() ? " resent" : "");
+  }
+
+  static List<String> texts(List<SqliteValue> values) {
+    return values.stream().map(RaceValues::text).toList();
   }
 }
