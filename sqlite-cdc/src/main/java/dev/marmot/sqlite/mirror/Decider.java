@@ -450,7 +450,6 @@ public final class Decider {
       return Optional.of(created);
     }
     if (taken && states.isOlder(row, ordered) && !ordered.sameContent(row)) {
-      outcomes.joins(row);
       one = resolver.outdated(one);
       row = ordered;
     }

@@ -118,7 +118,10 @@ public record Resolver(int origin, long position, Predicate<MergeRule> keeps) {
     return row.edited(new Edit(Edit.Kind.WHOLE_ADDING, all), false);
   }
 
-  /** What becomes of an insert that would replace a newer row under its key: that row stays. */
+  /**
+   * What becomes of an insert that would replace a newer row under its key: that row stays, and
+   * gets none of the insert's updates.
+   */
   Resolution outdated(Resolution insert) {
     RowImage sent = insert.sent();
     Conflict lost =
@@ -128,7 +131,8 @@ public record Resolver(int origin, long position, Predicate<MergeRule> keeps) {
             insert.key().race().writer(),
             position,
             reason(sent, insert.key().ordered()));
-    return new Resolution(Effect.MERGED, sent, insert.key(), insert.key().ordered(), List.of(lost));
+    return new Resolution(
+        Effect.DROPPED, sent, insert.key(), insert.key().ordered(), List.of(lost));
   }
 
   /** A delete or an insert wins over the updates and deletes that had not seen it. */

@@ -16,6 +16,7 @@ import dev.marmot.sqlite.capture.patch.StoredTimes;
 import dev.marmot.sqlite.capture.patch.StoredTimes.Write;
 import dev.marmot.sqlite.file.document.ValueHash;
 import dev.marmot.sqlite.schema.NameIds;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -59,6 +60,7 @@ record WriteTimes(ApplyTransaction tx, WriterWindow window, Applying applying) {
   private static final class Table {
     private final Hashes hashes;
     private final boolean overwrites;
+    private final List<Integer> untimed;
 
     /** Whether a new row can have replaced another one by its UNIQUE value. */
     private final boolean unique;
@@ -68,6 +70,7 @@ record WriteTimes(ApplyTransaction tx, WriterWindow window, Applying applying) {
       hashes = new Hashes(first.shape());
       overwrites = tx.merging().overwrites(row.image().table());
       unique = row.hasUniqueIndexes();
+      untimed = untimed(tx, first);
     }
 
     void add(RowImage row, long seen, StoredTimes.Values values) {
@@ -91,10 +94,10 @@ record WriteTimes(ApplyTransaction tx, WriterWindow window, Applying applying) {
         for (int column = 0; column < row.values().size(); column++) {
           values.add(hashes.of(row, column));
         }
-      } else if (overwrites || unique || row.reusesKey()) {
+      } else if (overwrites || unique || !row.movable()) {
         // An insert that has lost may share single values with the row that stays.
         values.begin(row.writtenMillis(), seen);
-        values.add(hashes.ofRow(row));
+        values.add(hashes.ofRow(row, untimed));
       }
     }
   }
@@ -121,10 +124,10 @@ record WriteTimes(ApplyTransaction tx, WriterWindow window, Applying applying) {
       return ids[column];
     }
 
-    long ofRow(RowImage row) {
+    long ofRow(RowImage row, List<Integer> untimed) {
       long sum = ~row.keyHash();
       for (int column = 0; column < ids.length; column++) {
-        sum += of(row, column);
+        sum += untimed.contains(column) ? 0 : of(row, column);
       }
       return sum;
     }
@@ -144,6 +147,17 @@ record WriteTimes(ApplyTransaction tx, WriterWindow window, Applying applying) {
     return row.edit().kind() == Edit.Kind.DELETE
         && row.edit().newKey().isEmpty()
         && row.writtenMillis() != 0;
+  }
+
+  /** The columns that can change without a write that has a time: counters and references. */
+  private static List<Integer> untimed(ApplyTransaction tx, RowImage row) {
+    List<Integer> columns = new ArrayList<>();
+    tx.merging().groups(tx.row(row)).ifPresent(it -> columns.addAll(it.counters()));
+    tx.merging()
+        .constraints()
+        .from(row.table())
+        .forEach(it -> columns.addAll(Draft.columns(row, it.places())));
+    return columns;
   }
 
   private ChangeSet changes() {
@@ -214,7 +228,7 @@ record WriteTimes(ApplyTransaction tx, WriterWindow window, Applying applying) {
   /** The insert that has made this very row, for each of its columns. */
   private Map<Integer, Write> ofInsert(RowImage row, Hashes hashes, long seen) {
     Map<Integer, Write> rivals = new HashMap<>();
-    newest(hashes.ofRow(row), seen)
+    newest(hashes.ofRow(row, untimed(tx, row)), seen)
         .ifPresent(
             it ->
                 IntStream.range(0, row.values().size()).forEach(column -> rivals.put(column, it)));
@@ -245,7 +259,9 @@ record WriteTimes(ApplyTransaction tx, WriterWindow window, Applying applying) {
       return false;
     }
     long seen = changes().shownOrOthers(other.keyHash());
-    return own(new Hashes(inserted.shape()).ofRow(inserted), applying.position() - 1)
+    return own(
+            new Hashes(inserted.shape()).ofRow(inserted, untimed(tx, inserted)),
+            applying.position() - 1)
         .filter(
             own ->
                 ofAllColumns(other, seen).values().stream()

@@ -16,6 +16,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /**
  * Decides the rows of the change log that name a row which a REPLACE may have displaced: each is a
@@ -25,6 +27,9 @@ import java.util.Objects;
 public final class PossibleDeletes implements AutoCloseable {
   private static final String BETWEEN =
       " FROM main.__marmot_change_log WHERE seq>?1 AND seq<=?2 AND tbl>" + HookSql.POSSIBLE;
+
+  /** A statement's insert follows its possible deletes within so many rows of the log. */
+  private static final int STATEMENT_ROWS = 32;
 
   private final Connection connection;
   private final Map<Long, TableSchema> tables = new HashMap<>();
@@ -52,7 +57,7 @@ public final class PossibleDeletes implements AutoCloseable {
     }
   }
 
-  /** Whether the table lacks the row that this row of the log names. */
+  /** Whether the row that this row of the log names has been displaced. */
   boolean isDelete(long number, long seq) throws SQLException {
     return tables.containsKey(number)
         && prepared(lookups, number, "SELECT %s FROM main.__marmot_change_log WHERE seq=?1")
@@ -90,19 +95,32 @@ public final class PossibleDeletes implements AutoCloseable {
   }
 
   /**
-   * @param sql with a place for the condition that the logged row exists
+   * @param sql with a place for the condition that the logged row was not displaced
    */
   private Query prepared(Map<Long, Query> cache, long number, String sql) throws SQLException {
     Query query = cache.get(number);
     if (query == null) {
       TableSchema table = Objects.requireNonNull(tables.get(number));
       String exists =
-          "EXISTS(SELECT 1 FROM main.%s WHERE %s)"
-              .formatted(Sql.quote(table.name()), RowReader.isLogged(table));
+          "(EXISTS(SELECT 1 FROM main.%s WHERE %s) OR %s)"
+              .formatted(Sql.quote(table.name()), RowReader.isLogged(table), isReplaced(table));
       query = new Query(connection, sql.formatted(exists));
       cache.put(number, query);
     }
     return query;
+  }
+
+  /** A REPLACE under the same key is an update, whatever becomes of its row later. */
+  private static String isReplaced(TableSchema table) {
+    String sameKey =
+        IntStream.range(0, RowReader.keyArity(table))
+            .mapToObj(it -> " AND next.k%1$d IS __marmot_change_log.k%1$d".formatted(it))
+            .collect(Collectors.joining());
+    return """
+      ifnull((SELECT next.tbl<0%s FROM main.__marmot_change_log AS next
+      WHERE next.seq>__marmot_change_log.seq AND next.seq<=__marmot_change_log.seq+%d
+      AND next.tbl<%d AND abs(next.tbl)%%%d=%d ORDER BY next.seq LIMIT 1),0)"""
+        .formatted(sameKey, STATEMENT_ROWS, HookSql.POSSIBLE, HookSql.RESENT, table.id());
   }
 
   @Override

@@ -53,7 +53,8 @@ final class LongMigrations {
       } catch (Exception | AssertionError e) {
         failures.add(
             "seed " + seed + ": " + e.toString().lines().limit(4).collect(Collectors.joining(" ")));
-        System.out.println(failures.get(failures.size() - 1));
+        System.out.println(
+            Boolean.getBoolean("trace") ? "seed " + seed + ": " + e : failures.getLast());
       }
       delete(place);
     }

@@ -37,7 +37,7 @@ final class MergeTrial {
   private final boolean[] upgraded = new boolean[4];
   private final boolean faults;
   private final boolean migrates;
-  private final Set<SerialOracle.Key> contested = new HashSet<>();
+
   private final Set<String> logged = new HashSet<>();
   private final long[] conflictsRead = new long[4];
   private final String[] shown = new String[4];
@@ -57,13 +57,13 @@ final class MergeTrial {
     this.faults = seed % 3 != 0;
     this.migrates = seed % 4 == 1;
     Arrays.fill(upgraded, seed % 5 != 2);
-    String schema =
-        ContendingApplications.schema(
-            List.of("CASCADE", "SET NULL", "NO ACTION").get(random.nextInt(3)));
+    String onDelete = List.of("CASCADE", "SET NULL", "NO ACTION").get(random.nextInt(3));
+    String schema = ContendingApplications.schema(onDelete);
     keyBlocks = random.nextBoolean();
     cluster = new MergingCluster(place, schema, random, this::configure);
     cluster.skewClocks(new Random(seed));
-    oracle = new SerialOracle(cluster.logs, events, trace);
+    oracle = new SerialOracle(cluster.logs, onDelete, events, trace);
+
     applications = new ContendingApplications(random, oracle, trace);
   }
 
@@ -241,8 +241,8 @@ final class MergeTrial {
           "UPDATE child SET tag=NULL WHERE tag NOT IN (SELECT id FROM tag); DELETE FROM link WHERE rowid IN (SELECT rowid FROM pragma_foreign_key_check('link'))");
       cluster.rest();
     }
-    oracle.catchUp();
     readConflicts();
+    oracle.catchUp();
     var unused = cluster.converged(ContendingApplications.ALL_TABLES);
     Map<SerialOracle.Key, Map<String, Long>> rows = new HashMap<>();
     for (String table : ContendingApplications.TABLES) {
@@ -271,7 +271,7 @@ final class MergeTrial {
     Set<SerialOracle.Key> all = new HashSet<>(keys);
     all.addAll(rows.keySet());
     for (SerialOracle.Key key : all) {
-      boolean exempt = oracle.exempt.contains(key) || contested.contains(key);
+      boolean exempt = oracle.exempt.contains(key);
       events.merge(
           exempt ? "rows exempt from the oracle" : "rows compared with the oracle",
           1,
@@ -285,15 +285,11 @@ final class MergeTrial {
       }
     }
     oracle.rested();
-    contested.clear();
+
     oracle.rows().clear();
     rows.forEach((key, row) -> oracle.rows().put(key, new TreeMap<>(row)));
   }
 
-  /**
-   * One server would have refused one of two statements that displace or orphan a row, or that
-   * delete and use a parent.
-   */
   private void readConflicts() {
     for (MigratingNode node : cluster.nodes) {
       node.store()
@@ -318,10 +314,8 @@ final class MergeTrial {
   private void read(Conflict conflict) {
     RowImage image = conflict.losing();
     events.merge("conflict entries " + conflict.reason(), 1, Integer::sum);
-    if (conflict.reason() == Conflict.Reason.DELETED
-        && image.tombstone()
-        && image.table().equals("tag")) {
-      contested.add(new SerialOracle.Key(image.table(), image.rowid().orElseThrow()));
+    if (ContendingApplications.TABLES.contains(image.table())) {
+      oracle.logged(conflict);
     }
     if (conflict.reason() == Conflict.Reason.SCHEMA
         || image.tombstone()
@@ -335,9 +329,5 @@ final class MergeTrial {
       }
     }
     logged.addAll(ContendingApplications.traces(row));
-    if (conflict.reason() == Conflict.Reason.DISPLACED
-        || conflict.reason() == Conflict.Reason.ORPHANED) {
-      contested.add(new SerialOracle.Key(image.table(), image.rowid().orElseThrow()));
-    }
   }
 }

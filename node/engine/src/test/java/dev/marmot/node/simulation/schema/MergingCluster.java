@@ -253,7 +253,7 @@ final class MergingCluster implements AutoCloseable {
   /** The change sets of the order log after a position, a line each. */
   List<String> describeLog(long after) {
     List<String> lines = new ArrayList<>();
-    new SerialOracle(logs, new HashMap<>(), lines).catchUp();
+    new SerialOracle(logs, "", new HashMap<>(), lines).catchUp();
     return lines.stream()
         .filter(it -> Long.parseLong(it.substring(0, it.indexOf(':'))) > after)
         .toList();

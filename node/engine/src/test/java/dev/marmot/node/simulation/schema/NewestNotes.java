@@ -44,6 +44,11 @@ final class NewestNotes {
         .toList();
   }
 
+  /** A changed key wins over an update, as a delete does, and the whole row is logged. */
+  boolean hasChangedKey(String row) {
+    return of(row).anyMatch(Write::changesKey);
+  }
+
   /** Whether that node has written the note, unless it is older than the race. */
   boolean mayBeOf(String note, int node) {
     return setting(note).filter(it -> it.node() != node).isEmpty();
@@ -52,7 +57,7 @@ final class NewestNotes {
   /**
    * Whether another node has a write that is no older, by its clock or in truth, and that the
    * note's writer had not seen. The writes that one node makes of a row can travel together, and
-   * then all have the newest time. A changed key wins over any update, as a delete does.
+   * then all have the newest time.
    *
    * @param whole whether a write of any column replaces the note
    */
@@ -62,12 +67,10 @@ final class NewestNotes {
             loser ->
                 of(row)
                     .filter(it -> it.node() != loser.node())
-                    .filter(
-                        it -> whole || it.changesKey() || (it.setsNote() && !hasSeen(loser, it)))
+                    .filter(it -> whole || (it.setsNote() && !hasSeen(loser, it)))
                     .anyMatch(
                         it ->
-                            it.changesKey()
-                                || lastMillis(row, it.node()) >= loser.millis()
+                            lastMillis(row, it.node()) >= loser.millis()
                                 || writes.indexOf(it) > writes.indexOf(loser)));
   }
 

@@ -481,6 +481,7 @@ final class RaceTrial implements AutoCloseable {
         String note = text(entry.losing(), "note");
         expect(
             deleted.contains(name)
+                || (entry.lostColumns().isEmpty() && notes.hasChangedKey(name))
                 || notes.mayLose(name, note, whole.containsKey(entry.losing().table())),
             "a note overwritten by no newer write",
             name);

@@ -2,10 +2,13 @@ package dev.marmot.node.simulation.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.ArrayListMultimap;
+import com.google.common.collect.ListMultimap;
 import dev.marmot.node.replication.ChunkListener;
 import dev.marmot.node.replication.apply.Planner;
 import dev.marmot.node.replication.order.ChunkIndex;
 import dev.marmot.sqlite.ChangeSet;
+import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.Plan;
 import dev.marmot.sqlite.ProtocolRules;
@@ -23,11 +26,13 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Executes the statements of all applications on one plain table model, in the order in which the
- * order log has accepted their change sets. It knows statements, not images. Confined to the test's
- * thread.
+ * order log has accepted their change sets. It knows statements, not images. One server would have
+ * refused one of two statements that displace or orphan a row, or that delete and use a parent; the
+ * conflict log says which. Confined to the test's thread.
  */
 final class SerialOracle {
   /** A row, by its table and key. */
@@ -58,8 +63,19 @@ final class SerialOracle {
   /** By key, the position of the last delete that has removed a row. */
   private final Map<Key, Long> deletedAt = new HashMap<>();
 
-  /** By the values of a column group, when the update was made that has set them. */
-  private final Map<List<Long>, Long> writtenAt = new HashMap<>();
+  /** By value, when it was written. Every value is written once. */
+  private final Map<Long, Long> writtenAt = new HashMap<>();
+
+  /** By position, the entries of the conflict log. */
+  private final ListMultimap<Long, Conflict> entries = ArrayListMultimap.create();
+
+  /** By key, the row that was deleted last. */
+  private final Map<Key, Map<String, Long>> deletedRows = new HashMap<>();
+
+  /** By life, the change set that has inserted a row, and its position. */
+  private final Map<Long, Birth> births = new HashMap<>();
+
+  private record Birth(ChangeSet changes, long position) {}
 
   /** Keys whose result may differ, because they were sent as whole rows. */
   final Set<Key> exempt = new HashSet<>();
@@ -67,13 +83,19 @@ final class SerialOracle {
   /** The same, except for their counter. */
   final Set<Key> onlyCounted = new HashSet<>();
 
+  private final String onDelete;
   private final SharedLogs.Copy copy;
   private final ChunkIndex chunks;
   private final Map<String, Integer> events;
   private final List<String> trace;
+
   private ReplicaState state = new ReplicaState(0, -1, 0, 0, Map.of(), Map.of(), 0);
 
-  SerialOracle(SharedLogs logs, Map<String, Integer> events, List<String> trace) {
+  /**
+   * @param onDelete the action of a child's reference to its tag
+   */
+  SerialOracle(SharedLogs logs, String onDelete, Map<String, Integer> events, List<String> trace) {
+    this.onDelete = onDelete;
     this.trace = trace;
     this.copy = logs.new Copy();
     this.chunks = new ChunkIndex(() -> state, ProtocolRules.ALL);
@@ -84,11 +106,18 @@ final class SerialOracle {
     unordered.get(node - 1).add(write);
   }
 
+  void logged(Conflict entry) {
+    entries.put(entry.position(), entry);
+  }
+
   /** All files are equal, and no write is on its way. */
   void rested() {
     exempt.clear();
     onlyCounted.clear();
     refused.clear();
+    entries.clear();
+    deletedRows.clear();
+    births.clear();
     deletedAt.clear();
     writtenAt.clear();
   }
@@ -136,10 +165,56 @@ final class SerialOracle {
                     changes.maxSeq(),
                     changes.rows().stream().map(SerialOracle::describe).toList()));
         last.put(changes.origin(), changes.applied());
+        refuseDeletes(entry.index());
         execute(changes);
+        refuseDeletes(entry.index());
+        refuseInserts(changes, entry.index());
       }
     }
     state = new ReplicaState(entry.term(), entry.index(), 0, 0, last, epochs, 0);
+  }
+
+  private static Key key(RowImage row) {
+    return new Key(row.table(), row.rowid().orElse(0));
+  }
+
+  private void refuseDeletes(long position) {
+    for (Conflict entry : entries.get(position)) {
+      Key key = key(entry.losing());
+      if (onDelete.equals("NO ACTION")
+          && key.table().equals("tag")
+          && entry.losing().tombstone()
+          && !rows.containsKey(key)
+          && deletedRows.containsKey(key)) {
+        rows.put(key, deletedRows.remove(key));
+      }
+    }
+  }
+
+  private void refuseInserts(ChangeSet changes, long position) {
+    for (Conflict entry : entries.get(position)) {
+      boolean orphaned =
+          entry.reason() == Conflict.Reason.ORPHANED
+              && onDelete.equals("CASCADE")
+              && entry.lostColumns().isEmpty();
+      Key key = key(entry.losing());
+      if ((orphaned || entry.reason() == Conflict.Reason.DISPLACED) && rows.containsKey(key)) {
+        long life = Long.parseLong(RaceValues.text(entry.losing(), "life"));
+        if (life == ContendingApplications.of(rows.get(key), "life")
+            && (!orphaned || isNew(life, changes, entry.losing()))) {
+          rows.remove(key);
+          refused.add(life);
+        }
+      }
+    }
+  }
+
+  private boolean isNew(long life, ChangeSet changes, RowImage row) {
+    Birth birth = births.get(life);
+    return birth != null
+        && (birth.changes().origin() == changes.origin()
+            ? birth.changes().equals(changes)
+            : birth.position() > changes.shownOrOthers(row.keyHash()));
   }
 
   private void execute(ChangeSet changes) {
@@ -159,7 +234,7 @@ final class SerialOracle {
             .map(Write::key)
             .collect(Collectors.toSet());
     for (RowImage row : changes.rows()) {
-      Key key = new Key(row.table(), row.rowid().orElse(0));
+      Key key = key(row);
       Edit.Kind kind = row.edit().kind();
       events.merge(
           "rows sent as " + (row.edit().hasBeforeImage() ? "PATCH" : kind), 1, Integer::sum);
@@ -178,6 +253,7 @@ final class SerialOracle {
             .filter(it -> it.verb() == Verb.INSERT)
             .map(Write::life)
             .collect(Collectors.toSet());
+    born.forEach(life -> births.put(life, new Birth(changes, state.position() + 1)));
     Set<Key> replaced =
         covered.stream()
             .filter(it -> it.verb() == Verb.DELETE)
@@ -186,20 +262,42 @@ final class SerialOracle {
             .collect(Collectors.toCollection(HashSet::new));
     // Once its file has had another node's write of the key, an origin may have inserted afresh.
     for (RowImage row : changes.rows()) {
-      Key key = new Key(row.table(), row.rowid().orElse(0));
+      Key key = key(row);
       long gone = deletedAt.getOrDefault(key, Long.MAX_VALUE);
-      if (row.inserted() && (row.over() || gone <= changes.base())) {
+      if ((row.inserted() && (row.over() || gone <= changes.base()))
+          || (rows.containsKey(key) && isOutdated(rows.get(key), changes, row))) {
         replaced.remove(key);
       }
     }
     // All statements that a change set has of one row count as made with the last of them.
     Map<Key, Long> times = new HashMap<>();
-    changes
-        .rows()
-        .forEach(
-            row -> times.put(new Key(row.table(), row.rowid().orElse(0)), row.writtenMillis()));
+    changes.rows().forEach(row -> times.put(key(row), row.writtenMillis()));
+    changes.rows().forEach(this::updateDeleted);
     covered.forEach(
         write -> execute(write, deleted, replaced, times.getOrDefault(write.key(), 0L)));
+  }
+
+  /** A parent returns with the updates that conflict with nothing but its delete. */
+  private void updateDeleted(RowImage update) {
+    Map<String, Long> row = deletedRows.get(key(update));
+    if (row == null
+        || update.tombstone()
+        || update.edit().claims()
+        || !RaceValues.text(update, "life").equals(String.valueOf(row.get("life")))) {
+      return;
+    }
+    Map<String, Long> next = new TreeMap<>(row);
+    for (Edit.Former former : update.edit().former()) {
+      String column = update.shape().columns().get(former.column());
+      if (row.containsKey(column)) {
+        long before = Long.parseLong(RaceValues.text(former.value()));
+        if (!former.counter() && before != ContendingApplications.of(row, column)) {
+          return;
+        }
+        next.merge(column, Long.parseLong(RaceValues.text(update, column)) - before, Long::sum);
+      }
+    }
+    deletedRows.put(key(update), next);
   }
 
   /**
@@ -212,11 +310,12 @@ final class SerialOracle {
     if (write.verb() == Verb.INSERT && !deleted.contains(write.life())) {
       if (row == null || replaced.contains(write.key())) {
         rows.put(write.key(), new TreeMap<>(write.values()));
+        writtenAt.put(write.life(), millis);
       } else {
         refused.add(write.life());
       }
     } else if (write.verb() == Verb.DELETE && same) {
-      rows.remove(write.key());
+      deletedRows.put(write.key(), rows.remove(write.key()));
       deletedAt.put(write.key(), state.position() + 1);
     } else if (write.verb() == Verb.UPDATE && row != null && same && isNewest(write, row, millis)) {
       write
@@ -227,18 +326,30 @@ final class SerialOracle {
     }
   }
 
-  /**
-   * An update yields to a later one of its group that it has not seen. Every value is written once.
-   */
+  /** An update yields to a later one of its group that it has not seen. */
   private boolean isNewest(Write update, Map<String, Long> row, long millis) {
     List<String> group = update.values().keySet().stream().filter(it -> !it.equals("n")).toList();
-    List<Long> present = group.stream().map(it -> ContendingApplications.of(row, it)).toList();
-    boolean seen = present.equals(group.stream().map(update.old()::get).toList());
-    if (!seen && writtenAt.getOrDefault(present, 0L) > millis) {
+    if (group.stream()
+        .map(row::get)
+        .anyMatch(
+            it -> !update.old().containsValue(it) && writtenAt.getOrDefault(it, 0L) > millis)) {
       return false;
     }
-    writtenAt.put(List.copyOf(update.values().values()), millis);
+    group.stream()
+        .map(update.values()::get)
+        .filter(it -> !update.old().containsValue(it))
+        .forEach(it -> writtenAt.put(it, millis));
     return true;
+  }
+
+  /** Of two rows that replace the same one, the one with the newest write stays. */
+  private boolean isOutdated(Map<String, Long> row, ChangeSet changes, RowImage insert) {
+    Birth birth = births.get(row.get("life"));
+    return birth != null
+        && birth.changes().origin() != changes.origin()
+        && birth.position() > changes.shown(insert)
+        && Stream.of("life", "a", "b", "c")
+            .anyMatch(it -> writtenAt.getOrDefault(row.get(it), 0L) > insert.writtenMillis());
   }
 
   static String describe(RowImage row) {
