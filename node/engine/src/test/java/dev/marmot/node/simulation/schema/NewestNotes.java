@@ -13,7 +13,14 @@ final class NewestNotes {
   private final List<Write> writes = new ArrayList<>();
 
   /** A commit that has written a row, and perhaps its note. */
-  record Write(String row, int node, long millis, String before, String after, boolean changesKey) {
+  record Write(
+      String row,
+      int node,
+      long millis,
+      String before,
+      String after,
+      List<String> key,
+      boolean changesKey) {
     boolean setsNote() {
       return !before.equals(after);
     }
@@ -59,18 +66,19 @@ final class NewestNotes {
    * note's writer had not seen. The writes that one node makes of a row can travel together, and
    * then all have the newest time.
    *
-   * @param whole whether a write of any column replaces the note
+   * @param whole whether any write under its key replaces the note
    */
   boolean mayLose(String row, String note, boolean whole) {
     return setting(note).stream()
         .allMatch(
             loser ->
-                of(row)
+                writes.stream()
+                    .filter(it -> it.row().equals(row) || (whole && it.key().equals(loser.key())))
                     .filter(it -> it.node() != loser.node())
                     .filter(it -> whole || (it.setsNote() && !hasSeen(loser, it)))
                     .anyMatch(
                         it ->
-                            lastMillis(row, it.node()) >= loser.millis()
+                            lastMillis(it.row(), it.node()) >= loser.millis()
                                 || writes.indexOf(it) > writes.indexOf(loser)));
   }
 

@@ -360,6 +360,7 @@ final class RaceTrial implements AutoCloseable {
                     millis,
                     old.version().note(),
                     row.version().note(),
+                    key(row),
                     !key(old).equals(key(row))));
           }
         });
@@ -369,7 +370,9 @@ final class RaceTrial implements AutoCloseable {
     boolean composite =
         tables.stream()
             .anyMatch(it -> it.name().equals(row.table()) && it.key() == RaceTable.Key.COMPOSITE);
-    return Splitter.on(',').splitToList(row.text()).subList(0, composite ? 2 : 1);
+    return Splitter.on(',')
+        .splitToList(row.table() + ',' + row.text())
+        .subList(0, composite ? 3 : 2);
   }
 
   private static Set<Version> versions(Map<String, Row> rows) {
