@@ -125,17 +125,17 @@ def false_conflicts(history, conflicts):
 
 
 def _misses_decision(history: History, op: Op, entry: Conflict, cause: Conflict) -> bool:
-    """Whether a write has lost to what an earlier conflict did to a row of `name`, which its file did not show yet.
+    """Whether a write has lost to what another conflict did to a row of `name`, which its file did not show yet.
 
     The row is then gone, or has an earlier version again, and so has taken its former unique values.
     """
-    if (entry.table, cause.table) != ("name", "name") or cause == entry or cause.position > entry.position:
+    if (entry.table, cause.table) != ("name", "name") or cause == entry:
         return False
     if entry.reason in ("UNDONE", "DISPLACED"):
-        competes = cause.reason == "UNDONE" and cause.key != op.key and any(
+        competes = cause.reason == "UNDONE" and cause.key != op.key and cause.position <= entry.position and any(
             share_value(op, version) for version in history.versions.get(("name", cause.key), ()))
     else:
-        competes = cause.key == op.key
+        competes = cause.key == op.key  # a pending write is logged before the position that beats it
     return competes and (history.op_tx[op.uid].position < cause.position or may_hide(history, op, cause.key))
 
 

@@ -9,6 +9,14 @@ package dev.marmot.sqlite;
  */
 public record RowEvent(
     long id, long position, long file, Kind kind, RowImage before, RowImage after) {
+  /** Whether the same row is under the same key before and afterwards. */
+  public boolean keepsKey() {
+    return !before.tombstone()
+        && !after.tombstone()
+        && before.keyHash() == after.keyHash()
+        && kind != Kind.FOLLOWED;
+  }
+
   /** The names are stored. */
   public enum Kind {
     /** The ordered row has changed. */

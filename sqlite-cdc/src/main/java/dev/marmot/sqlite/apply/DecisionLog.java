@@ -68,6 +68,11 @@ public record DecisionLog(OpenTransaction open, MergeState state, boolean isCopy
     return open.get("read the history of a row", () -> state.history().ofKey(keyHash, after));
   }
 
+  /** The same for a question about departures, whose cost must not grow with a row's updates. */
+  public List<RowEvent> leaving(long keyHash, long after) {
+    return open.get("read the history of a row", () -> state.history().leaving(keyHash, after));
+  }
+
   /** Tests the events of a table after a position, oldest first, until one passes. */
   public boolean anyOfTable(String table, long after, Predicate<RowEvent> test) {
     return open.get(

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -75,10 +76,6 @@ public final class RowHistory {
         && event.kind().isOfOrigin() == (event.file() == changes.file());
   }
 
-  private Stream<RowEvent> unseen(RowImage key) {
-    return log.ofKey(key.keyHash(), seen).stream().filter(this::isUnseen).map(this::fitted);
-  }
-
   private boolean hasUnseen(String table) {
     return changedTables.computeIfAbsent(table, _ -> log.anyOfTable(table, seen, this::isUnseen));
   }
@@ -101,10 +98,7 @@ public final class RowHistory {
   /** How the row that the origin has under a key has left it. */
   Optional<RowEvent> departure(RowImage key) {
     RowEvent found = null;
-    for (RowEvent event : log.ofKey(key.keyHash(), seen)) {
-      if (event.before().keyHash() != key.keyHash()) {
-        continue;
-      }
+    for (RowEvent event : log.leaving(key.keyHash(), seen)) {
       if (isMark(event)) {
         found = event.file() == changes.file() ? null : found;
       } else if ((leaves(event) || event.kind() == RowEvent.Kind.FOLLOWED) // perhaps to its own key
@@ -223,7 +217,7 @@ public final class RowHistory {
     return log.remains(event)
         .map(
             row ->
-                log.ofKey(laterRemains(event).keyHash(), event.position() - 1).reversed().stream()
+                log.leaving(laterRemains(event).keyHash(), event.position() - 1).reversed().stream()
                     .findFirst()
                     .flatMap(log::remains)
                     .orElse(row))
@@ -278,10 +272,10 @@ public final class RowHistory {
   }
 
   RowEvent last(RowEvent event) {
-    return last(event, hash -> log.ofKey(hash, event.position() - 1));
+    return last(event, hash -> log.leaving(hash, event.position() - 1));
   }
 
-  /** The newest event of the same row. */
+  /** The event by which the same row has got its present key, or has been deleted. */
   private static RowEvent last(RowEvent event, LongFunction<List<RowEvent>> ofKey) {
     RowEvent last = event;
     while (true) {
@@ -342,25 +336,29 @@ public final class RowHistory {
   /** The events by which a stored row has got its key and references, the newest first. */
   List<RowEvent> steps(RowImage row) {
     List<RowEvent> steps = new ArrayList<>();
-    RowImage key = row;
+    long hash = row.keyHash();
     long before = Long.MAX_VALUE;
-    while (true) {
-      long hash = key.keyHash();
-      long limit = before;
-      Optional<RowEvent> step =
-          unseen(key)
-              .filter(it -> it.id() < limit && !isMark(it))
-              .filter(
-                  it -> it.kind() != RowEvent.Kind.JOINED && it.kind() != RowEvent.Kind.FOLLOWED)
-              .filter(it -> !it.kind().isOfOrigin() || isUnder(it.after(), hash))
-              .reduce((older, newer) -> newer);
-      if (step.isEmpty() || !isUnder(step.get().after(), hash)) {
-        return steps;
+    Iterator<RowEvent> events = log.ofKey(hash, seen).reversed().iterator();
+    while (events.hasNext()) {
+      RowEvent event = events.next();
+      boolean arrives = isUnder(event.after(), hash);
+      boolean counts =
+          event.kind() == RowEvent.Kind.CHANGED
+              || (event.kind() == RowEvent.Kind.CORRECTED && arrives);
+      if (event.id() >= before || !counts || isMark(event) || !isUnseen(event)) {
+        continue;
       }
-      steps.add(step.get());
-      key = step.get().before();
-      before = step.get().id();
+      if (!arrives) {
+        break;
+      }
+      steps.add(fitted(event));
+      before = event.id();
+      if (event.before().keyHash() != hash) {
+        hash = event.before().keyHash();
+        events = log.ofKey(hash, seen).reversed().iterator();
+      }
     }
+    return steps;
   }
 
   /** A row has had a key from one position until before another. */

@@ -28,9 +28,9 @@ record UpdatedRows(MergeTarget target, Draft draft, RowHistory history, Applying
     return ((target.overwrites(table)
                 && !meetsChangedKey(update, ordered)
                 && !(changesKey && history.isInserted(ordered)))
-            || (ordered.tombstone()
-                && replacer.sort() == WriterEntry.Sort.DELETED
-                && target.keepsUpdatedRows(table)))
+            || (replacer.sort() == WriterEntry.Sort.DELETED
+                && target.keepsUpdatedRows(table)
+                && (ordered.tombstone() || history.departure(update).isEmpty())))
         && replacer.origin() != 0
         && !(update.tombstone() && ordered.tombstone())
         && !update.resent()

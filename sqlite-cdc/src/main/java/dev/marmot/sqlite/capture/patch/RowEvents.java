@@ -39,6 +39,7 @@ public final class RowEvents {
   private final Query add;
   private final Query clear;
   private final Query ofKey;
+  private final Query leaving;
   private final Query ofTable;
   private final Query byId;
   private final Query before;
@@ -48,8 +49,12 @@ public final class RowEvents {
 
   public RowEvents(Connection connection) throws SQLException {
     clear = new Query(connection, "DELETE FROM __marmot__event");
-    add = new Query(connection, "INSERT INTO __marmot__event VALUES(NULL,?1,?2,?3,?4,?5,?6,?7,?8)");
+    add =
+        new Query(
+            connection,
+            "INSERT INTO __marmot__event VALUES(NULL,?1,?2,?3,?4,iif(?9,NULL,?5),?6,?7,?8)");
     ofKey = new Query(connection, OF_KEY);
+    leaving = new Query(connection, withKey("former_key") + " ORDER BY id");
     ofTable = new Query(connection, SELECT + "WHERE " + AFTER + " AND tbl=?2 ORDER BY id");
     byId = new Query(connection, SELECT + "WHERE id=?1");
     before = new Query(connection, "SELECT before FROM __marmot__event WHERE id=?1");
@@ -121,11 +126,13 @@ public final class RowEvents {
    *     outline
    */
   public void add(RowEvent event, List<RowImage> remains) throws SQLException {
+
     add.bind(1, event.position())
         .bind(2, event.file())
         .bind(3, event.kind().name())
         .bind(4, Sql.fold(event.before().table()))
         .bind(5, event.before().keyHash())
+        .bind(9, event.keepsKey() ? 1 : 0)
         .bind(6, event.after().keyHash())
         .bind(
             7,
@@ -147,6 +154,13 @@ public final class RowEvents {
 
   public List<RowEvent> ofKey(long keyHash, long after) throws SQLException {
     return read(ofKey.bind(1, keyHash).bind(2, after));
+  }
+
+  /**
+   * The events that begin under a key. Those that {@link RowEvent#keepsKey keep} it may be missing.
+   */
+  public List<RowEvent> leaving(long keyHash, long after) throws SQLException {
+    return read(leaving.bind(1, keyHash).bind(2, after));
   }
 
   /** All events of a key, on a connection that cannot write. */
