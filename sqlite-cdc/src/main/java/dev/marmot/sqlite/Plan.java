@@ -83,8 +83,10 @@ public record Plan(List<Entry> entries) {
      *
      * @param summary its first part without rows, but with the schema changes and checksums of all
      * @param parts each is read from the logs when it is asked for
+     * @param plain all are of one capture, and no row is marked over or has got another key
      */
-    record ApplyParts(ChangeSet summary, List<Supplier<ChangeSet>> parts) implements Action {
+    record ApplyParts(ChangeSet summary, List<Supplier<ChangeSet>> parts, boolean plain)
+        implements Action {
       public ApplyParts {
         parts = List.copyOf(parts);
       }

@@ -158,7 +158,9 @@ public final class CaptureSide implements AutoCloseable {
     return connection;
   }
 
-  /** Up to where the file has taken all ordered rows, if it has applied this position. */
+  /**
+   * Up to where the file has taken all ordered rows at this position. The oldest key comes first.
+   */
   public long takenUpTo(long position) throws SQLException {
     return keptAway.deferred(1).getSinceMap().values().stream()
         .mapToLong(since -> since - 1)

@@ -89,21 +89,17 @@ final class LargeApply {
           applied.accept(part.changes());
           context.observer().appliedPart(part, slot + 1, count);
         };
+    boolean own = rowRules.isOwn(action.summary());
     boolean independent =
         !tx.merging().usesMirror()
+            || PartGroup.areIndependent(action, tx, writers, own)
             || (context.read().size() == count && context.read().stream().allMatch(this::isEcho));
 
     for (int slot = 0; slot < count; ) {
       PartGroup group =
           independent
               ? new PartGroup(action.summary(), slot, count, 0, false)
-              : PartGroup.read(
-                  it -> next(action, it),
-                  slot,
-                  count,
-                  tx,
-                  writers,
-                  rowRules.isOwn(action.summary()));
+              : PartGroup.read(it -> next(action, it), slot, count, tx, writers, own);
       if (group.asOne() && rules.keep(Rule.PARTS_ARE_DECIDED_AS_ONE)) {
         applyAsOne(action, group, position, done);
       } else {

@@ -1,9 +1,9 @@
 package dev.marmot.sqlite.machine;
 
 import dev.marmot.sqlite.ChangeSet;
+import dev.marmot.sqlite.Plan.Action;
 import dev.marmot.sqlite.TableShape;
 import dev.marmot.sqlite.apply.ApplyTransaction;
-import dev.marmot.sqlite.apply.MergeTarget;
 import dev.marmot.sqlite.mirror.WriterWindow;
 import java.util.HashSet;
 import java.util.Set;
@@ -29,8 +29,7 @@ record PartGroup(ChangeSet header, int first, int end, long rows, boolean asOne)
       ApplyTransaction tx,
       WriterWindow window,
       boolean own) {
-    MergeTarget target = tx.merging();
-    boolean mayDefer = !own && (target.hasPendingKeys() || target.deferrals().mayExist());
+    boolean mayDefer = mayDefer(tx, own);
     ChangeSet head = parts.apply(first);
     ChangeSet header = head.since(head);
     boolean asOne = false;
@@ -48,6 +47,18 @@ record PartGroup(ChangeSet header, int first, int end, long rows, boolean asOne)
               || (mayDefer && isConstrained(part, tx));
     }
     return new PartGroup(header, first, end, rows, asOne && end > first + 1);
+  }
+
+  /** Whether the records alone show that no part can depend on another. */
+  static boolean areIndependent(
+      Action.ApplyParts action, ApplyTransaction tx, WriterWindow window, boolean own) {
+    return action.plain()
+        && !mayDefer(tx, own)
+        && !window.seenBy(action.summary()).isContended(action.summary());
+  }
+
+  private static boolean mayDefer(ApplyTransaction tx, boolean own) {
+    return !own && (tx.merging().hasPendingKeys() || tx.merging().deferrals().mayExist());
   }
 
   /** A row's two keys can be in different parts, and the history has to know that it is one row. */

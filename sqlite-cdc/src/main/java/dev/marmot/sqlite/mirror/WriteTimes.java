@@ -62,7 +62,7 @@ record WriteTimes(ApplyTransaction tx, WriterWindow window, Applying applying) {
     private final boolean overwrites;
     private final List<Integer> untimed;
 
-    /** Whether a new row can have replaced another one by its UNIQUE value. */
+    /** Whether a new row can meet another one by its UNIQUE value. */
     private final boolean unique;
 
     Table(ApplyTransaction tx, RowImage first) {

@@ -126,19 +126,18 @@ public final class RowEvents {
    *     outline
    */
   public void add(RowEvent event, List<RowImage> remains) throws SQLException {
-
     add.bind(1, event.position())
         .bind(2, event.file())
         .bind(3, event.kind().name())
         .bind(4, Sql.fold(event.before().table()))
         .bind(5, event.before().keyHash())
-        .bind(9, event.keepsKey() ? 1 : 0)
         .bind(6, event.after().keyHash())
         .bind(
             7,
             ChangeSetCodec.encode(
                 Stream.concat(Stream.of(event.before()), remains.stream()).toList()))
         .bind(8, ChangeSetCodec.encode(List.of(event.after())))
+        .bind(9, event.keepsKey() ? 1 : 0)
         .update();
   }
 

@@ -59,9 +59,9 @@ final class RowDecoder {
       int outer = in.pushLimit(in.readRawVarint32());
       TableShape shape = shape(in.getTotalBytesRead(), in.getBytesUntilLimit());
       while (findNext(ROW)) {
-        int table = in.pushLimit(in.readRawVarint32());
+        int ofTable = in.pushLimit(in.readRawVarint32());
         rows.add(checked(row(shape)));
-        in.popLimit(table);
+        in.popLimit(ofTable);
       }
       in.popLimit(outer);
     }

@@ -15,7 +15,6 @@ import java.util.List;
  * write has not seen it. Confined to the thread of its connection.
  */
 public final class KeptAway implements AutoCloseable {
-
   private final Query deferred;
   private final Query any;
   private final Query one;

@@ -277,7 +277,13 @@ public final class Planner {
             .build();
     return new Action.ApplyParts(
         changeSet(ChangeSetId.of(summary.getId()), summary, new Load(schema, List.of())),
-        parts.stream().<Supplier<ChangeSet>>map(record -> () -> loadPart(index, record)).toList());
+        parts.stream().<Supplier<ChangeSet>>map(record -> () -> loadPart(index, record)).toList(),
+        parts.stream()
+            .allMatch(
+                it ->
+                    it.getPlain()
+                        && it.getBase() == summary.getBase()
+                        && it.getNewestSeq() == summary.getNewestSeq()));
   }
 
   private ChangeSet loadPart(long index, Record record) {

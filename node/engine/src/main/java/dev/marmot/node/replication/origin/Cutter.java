@@ -75,7 +75,11 @@ public final class Cutter {
     return cut(
         id,
         captured,
-        record.setJoined(!captured.complete()),
+        record
+            .setJoined(!captured.complete())
+            .setPlain(
+                captured.rows().stream()
+                    .noneMatch(it -> it.over() || !it.edit().newKey().isEmpty())),
         new Room(0, MOST_PART_SCHEMA_BYTES),
         rows -> {});
   }
