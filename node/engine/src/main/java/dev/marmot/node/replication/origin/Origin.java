@@ -192,7 +192,7 @@ public final class Origin {
     recordSender.send(flight.all(), now);
     progress = new Progress(epoch, flight.all().size(), ready);
     partRows = flight.partRows();
-    return Math.min(wakeAt(ready), now < gatherUntil ? gatherUntil : Long.MAX_VALUE);
+    return Math.min(wakeAt(ready), now < captureAt() ? captureAt() : Long.MAX_VALUE);
   }
 
   /** Drops what the order log has decided; what was ordered without effect is proposed again. */
@@ -222,6 +222,11 @@ public final class Origin {
     }
   }
 
+  private long captureAt() {
+    boolean betweenParts = continuing || splitting || flight.awaitsParts();
+    return betweenParts ? gatherUntil : gatherUntil + options.backoffMillis(flight.all().size());
+  }
+
   /** Takes one change set from the file; false when there is nothing to take or no room for it. */
   private boolean capture(ReplicaState state, long now) {
     if (!flight.hasRoom()) {
@@ -237,7 +242,7 @@ public final class Origin {
       return true;
     }
     boolean announces = !betweenParts && holdsWindow(state);
-    if (now < gatherUntil || (drained && !announces)) {
+    if (now < captureAt() || (drained && !announces)) {
       return false;
     }
     long newestSeq = watermark.newestSeq(store, state, from, now);

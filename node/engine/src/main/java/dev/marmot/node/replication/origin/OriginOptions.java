@@ -67,6 +67,7 @@ public record OriginOptions(
           true);
 
   private static final int ROWS_A_MILLISECOND = 4;
+  private static final int MAX_BACKOFF_STEPS = 40;
 
   /**
    * For how long the file is not looked at after a change set of so many rows. Below some thousand
@@ -79,6 +80,15 @@ public record OriginOptions(
     return complete && rows < gatherRows
         ? Math.min(mostGatherMillis, rows / ROWS_A_MILLISECOND)
         : 0;
+  }
+
+  /**
+   * How much longer changes gather while so many change sets are not applied here. Each of them
+   * makes every contended row dearer to apply, so a node that has fallen behind would otherwise
+   * stay there.
+   */
+  long backoffMillis(int inFlight) {
+    return (long) mostGatherMillis * Math.clamp(inFlight - 2L * window, 0, MAX_BACKOFF_STEPS);
   }
 
   /** The same with another inline limit. */
