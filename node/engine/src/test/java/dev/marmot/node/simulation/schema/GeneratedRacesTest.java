@@ -2,9 +2,11 @@ package dev.marmot.node.simulation.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.base.Splitter;
 import dev.marmot.raft.file.FileTrees;
+import dev.marmot.sqlite.ProtocolRules.Rule;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,11 +14,14 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Races over generated schemas. {@code -Dfrom} and {@code -Dcount}, or {@code -Dseeds=4,9}, choose
@@ -32,7 +37,7 @@ final class GeneratedRacesTest {
   /** A snapshot hides from the history that an insert has not seen the row under its key. */
   @Test
   void insertOverADeferredRow_isALaterClaim() throws SQLException {
-    try (RaceTrial trial = new RaceTrial(directory, 207)) {
+    try (RaceTrial trial = new RaceTrial(directory, 207, Set.of())) {
       for (int i = 0; i < 20; i++) {
         assertThatCode(trial::race).doesNotThrowAnyException();
       }
@@ -46,7 +51,7 @@ final class GeneratedRacesTest {
     int races = 0;
     for (long seed : seeds()) {
       Path place = Files.createDirectory(directory.resolve("seed" + seed));
-      try (RaceTrial trial = new RaceTrial(place, seed)) {
+      try (RaceTrial trial = new RaceTrial(place, seed, Set.of())) {
         for (int i = 0; i < RACES; i++) {
           races++;
           trial.race();
@@ -59,6 +64,25 @@ final class GeneratedRacesTest {
     }
     System.out.printf("%d races%n", races);
     assertThat(failures).as("the seeds that failed, by what went wrong").isEmpty();
+  }
+
+  /** Without these two rules, an outcome depends on size and lag, as in release 1.2.0. */
+  @ParameterizedTest
+  @EnumSource(names = {"PARTS_ARE_DECIDED_AS_ONE", "WATERMARKS_HOLD_THE_WINDOW"})
+  void rule_leftOut_failsARace(Rule rule) {
+    assertThatThrownBy(
+            () -> {
+              for (long seed : seeds()) {
+                Path place = Files.createDirectory(directory.resolve("seed" + seed));
+                try (RaceTrial trial = new RaceTrial(place, seed, Set.of(rule))) {
+                  for (int i = 0; i < RACES; i++) {
+                    trial.race();
+                  }
+                }
+              }
+            })
+        .isInstanceOfSatisfying(
+            RaceTrial.Failure.class, it -> System.out.printf("without %s: %s%n", rule, it.kind));
   }
 
   private static long[] seeds() {

@@ -129,7 +129,7 @@ final class RaceTrial implements AutoCloseable {
   /** The two columns of a row that no constraint uses, so that no undo concerns them. */
   record Version(String table, String name, String note, long counter) {}
 
-  RaceTrial(Path place, long seed) throws SQLException {
+  RaceTrial(Path place, long seed, Set<ProtocolRules.Rule> leftOut) throws SQLException {
     this.random = new Random(new SplittableRandom(seed).nextLong());
 
     rich = seed % 9 != 0;
@@ -161,6 +161,7 @@ final class RaceTrial implements AutoCloseable {
             node ->
                 limits
                     .of(seed % 4 == 0 ? node : node.withKeyBlocks())
+                    .without(leftOut)
                     .withMerging(policy, Set.of()));
     values = new RaceValues(tables, cluster.file(1));
     if (seed % 2 == 1) {
