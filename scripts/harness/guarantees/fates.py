@@ -136,7 +136,7 @@ def _misses_decision(history: History, op: Op, entry: Conflict, cause: Conflict)
             share_value(op, version) for version in history.versions.get(("name", cause.key), ()))
     else:
         competes = cause.key == op.key  # a pending write is logged before the position that beats it
-    return competes and (history.op_tx[op.uid].position < cause.position or may_hide(history, op, cause.key))
+    return competes and (history.op_tx[op.uid].view.position < cause.position or may_hide(history, op, cause.key))
 
 
 def _compete(history, op, other):

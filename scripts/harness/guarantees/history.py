@@ -46,7 +46,8 @@ class Tx:
 
     seen: for each other origin the newest transaction that was visible in the same transaction;
     effects: what it does to the rows that only its origin writes; acked: when the writer knew that
-    it is committed, None when the writer was killed before; position, shown: as in a View, at its beginning.
+    it is committed, None when the writer was killed before; view: its file at its beginning,
+    with the transaction itself.
     """
     origin: int
     n: int
@@ -56,24 +57,19 @@ class Tx:
     ops: list = field(default_factory=list)
     kinds: list = field(default_factory=list)
     acked: float = None
-    position: int = 0
-    shown: tuple = ()
+    view: View = View(0, 0, {}, frozenset())
 
     @property
     def name(self):
         return f"({self.origin},{self.n})"
 
-    @property
-    def view(self) -> View:
-        """It includes the transaction itself."""
-        return View(self.origin, self.position, self.seen | {self.origin: self.n}, frozenset(self.shown))
-
     @staticmethod
     def of(line):
-        return Tx(line["o"], line["n"], line["uid"], {int(o): n for o, n in line["seen"].items()},
+        seen = {int(o): n for o, n in line["seen"].items()}
+        view = View(line["o"], line.get("pos", 0), seen | {line["o"]: line["n"]}, frozenset(line.get("shown", ())))
+        return Tx(line["o"], line["n"], line["uid"], seen,
                   line["effects"], [Op(t, k, uid, tuple(saw), image, tuple(unique))
-                                    for t, k, uid, saw, image, unique in line["ops"]], line["kinds"],
-                  position=line.get("pos", 0), shown=tuple(line.get("shown", ())))
+                                    for t, k, uid, saw, image, unique in line["ops"]], line["kinds"], view=view)
 
 
 @dataclass

@@ -2,7 +2,7 @@
 import unittest
 
 from . import fates, judge, oracle
-from .history import Op, Passed, Snapshot, Tx, committed
+from .history import Op, Passed, Snapshot, Tx, View, committed
 
 
 def history_of(*txs):
@@ -11,7 +11,7 @@ def history_of(*txs):
     for one in txs:
         lines.append({"t": "tx", "o": one.origin, "n": one.n, "uid": one.uid, "seen": one.seen, "effects": one.effects,
                       "ops": [[o.table, o.key, o.uid, o.saw, o.image, o.unique] for o in one.ops], "kinds": [],
-                      "pos": one.position})
+                      "pos": one.view.position})
         lines.append({"t": "ack", "uid": one.uid, "at": float(one.n)})
     history, wrong = committed((1, 2, 3), lines, {})
     assert not wrong, wrong
@@ -273,7 +273,7 @@ class Fates(unittest.TestCase):
     def test_an_undo_competes_only_with_writes_that_had_not_seen_it(self):
         for position, expected in ((6, []), (7, ["false conflict"])):
             late = tx(3, 1, {1: 2}, ops=[Op("name", 6, "taker", unique=("a", 3))])
-            late.position = position
+            late.view = View(3, position, {}, frozenset())
             history = history_of(tx(1, 1, ops=[Op("name", 5, "old", unique=("a", 1))]),
                                  tx(1, 2, ops=[Op("name", 5, "lost", ("old",), unique=("b", 2))]),
                                  tx(2, 1, ops=[Op("name", 8, "first", unique=("b", 5))]), late)

@@ -2,7 +2,6 @@ package dev.marmot.node.simulation.schema;
 
 import com.google.common.base.Splitter;
 import com.google.common.collect.HashMultimap;
-import com.google.common.collect.Iterables;
 import com.google.common.collect.SetMultimap;
 import dev.marmot.node.simulation.schema.RaceTrial.Row;
 import dev.marmot.sqlite.Conflict;
@@ -71,7 +70,7 @@ final class RaceDeletes {
       if (entry.reason() == Conflict.Reason.ORPHANED) {
         String child = RaceValues.text(entry.losing(), "born");
         Set<String> named = namedParents(child, RaceValues.text(entry.losing(), "ref"));
-        String parent = Iterables.getFirst(named, "");
+        String parent = named.stream().findFirst().orElse("");
         if (table(child).restrictsDeletes()
             && named.size() == 1
             && deleted.containsValue(parent)
