@@ -49,6 +49,7 @@ public final class Round {
 
   private final Set<Integer> primaries = new HashSet<>();
   private final Set<Integer> fenced = new HashSet<>();
+  private boolean lags;
 
   Round(Contents before) {
     this.before = before;
@@ -76,6 +77,15 @@ public final class Round {
 
   public void lostDisk(int node) {
     of(node).forEach(onLostDisk::add);
+  }
+
+  /** A node may lack the others' writes for many seconds. */
+  public void lags() {
+    lags = true;
+  }
+
+  boolean hasLagged() {
+    return lags;
   }
 
   /** The node is the only writer during some of this round. */

@@ -81,6 +81,7 @@ public final class TortureApplications {
 
       case "primary" -> round.primary(node);
       case "fenced" -> round.fenced(node);
+      case "lags" -> round.lags();
       case "whole" -> round.wholeUpdates.add(new Round.WholeUpdate(node, "", ""));
       case "judge" -> {
         return applications.judge();
