@@ -65,6 +65,7 @@ class Tx:
 
     @staticmethod
     def of(line):
+        """From its line in a journal."""
         seen = {int(o): n for o, n in line["seen"].items()}
         view = View(line["o"], line.get("pos", 0), seen | {line["o"]: line["n"]}, frozenset(line.get("shown", ())))
         return Tx(line["o"], line["n"], line["uid"], seen,
