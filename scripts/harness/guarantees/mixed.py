@@ -167,8 +167,6 @@ class MixedRun:
             self.tell("mark")
             if cluster.nodes[0].barrier(5):
                 self.tell("confirm")
-        if fault:
-            self.tell("lags")
         happened = self.kinds[fault]() if fault else None
         over = time.monotonic()
         time.sleep(1)

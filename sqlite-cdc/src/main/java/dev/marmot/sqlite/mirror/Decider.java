@@ -492,8 +492,17 @@ public final class Decider {
 
   /** Resolves a write as concurrent with a stored row under its key. */
   private Resolution merge(RowImage write, RowImage stored) {
-    RowState key = new RowState(new Race(true, false, window.originOf(write), null), stored);
+    boolean overwrites = write.tombstone() && hasUnseenWrite(stored);
+    RowState key = new RowState(new Race(true, overwrites, window.originOf(write), null), stored);
     return resolver.resolve(write, key, states.checks(tx.row(write), key));
+  }
+
+  private boolean hasUnseenWrite(RowImage stored) {
+    WriterEntry last = window.lastWriter(stored.keyHash());
+    return last != null
+        && last.origin() != 0
+        && last.origin() != origin()
+        && last.position() > applying.changes().shownOrOthers(stored.keyHash());
   }
 
   /** The first change of a key wins over a later one, and any change of it over a delete. */

@@ -79,8 +79,8 @@ public final class Round {
     of(node).forEach(onLostDisk::add);
   }
 
-  /** A node may lack the others' writes for many seconds. */
-  public void lags() {
+  /** A node may lack the others' writes for many seconds, as any real process can. */
+  void lags() {
     lags = true;
   }
 

@@ -72,6 +72,7 @@ public final class TortureApplications {
       case "begin" -> {
         Set<Workload> workloads = Workload.draw(mixes);
         applications.begin(workloads, node);
+        round.lags();
         writing = true;
         return workloads;
       }
@@ -81,7 +82,7 @@ public final class TortureApplications {
 
       case "primary" -> round.primary(node);
       case "fenced" -> round.fenced(node);
-      case "lags" -> round.lags();
+
       case "whole" -> round.wholeUpdates.add(new Round.WholeUpdate(node, "", ""));
       case "judge" -> {
         return applications.judge();
