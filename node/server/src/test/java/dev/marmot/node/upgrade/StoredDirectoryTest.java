@@ -16,6 +16,7 @@ import dev.marmot.node.control.api.ControlPlane;
 import dev.marmot.proto.v1.BarrierRequest;
 import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.MovePrimaryRequest;
+import dev.marmot.proto.v1.PrimaryReply;
 import dev.marmot.proto.v1.StatusRequest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -70,16 +71,9 @@ final class StoredDirectoryTest {
               config(node, "n" + node, "candidate", node == 3 ? "preferred" : "never"),
               step -> {}));
     }
-    await()
-        .atMost(SOON)
-        .until(
-            () ->
-                nodes
-                    .get(2)
-                    .control()
-                    .answer(ControlGrpc.getStatusMethod(), StatusRequest.getDefaultInstance())
-                    .getPrimary()
-                    .getServing());
+    await().atMost(SOON).until(() -> primary(nodes.get(2)).getServing());
+    // A barrier fails if it meets the former primary before that has read of the new term.
+    await().atMost(SOON).until(() -> nodes.stream().allMatch(it -> primary(it).getPrimary() == 3));
     for (String root : List.of("n3/data", "expected")) {
       Files.writeString(home.resolve(root).resolve("script"), "after the upgrade");
     }
@@ -152,6 +146,12 @@ final class StoredDirectoryTest {
               () ->
                   Files.getAttribute(home.resolve(node + "/data/script"), "unix:uid").equals(4711));
     }
+  }
+
+  private static PrimaryReply primary(RunningNode node) {
+    return node.control()
+        .answer(ControlGrpc.getStatusMethod(), StatusRequest.getDefaultInstance())
+        .getPrimary();
   }
 
   private NodeConfig config(int node, String server, String option, String value) {
