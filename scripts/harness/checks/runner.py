@@ -2,6 +2,7 @@
 import collections
 import contextlib
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -18,6 +19,8 @@ HUNG_FACTOR = 4
 DOWNLOAD_ALLOWANCE_SECONDS = 300
 CLEANUP_SECONDS = 30
 REPEATED_LINES = 25
+# A test in Surefire's list of failures, which comes long before the end of Maven's output.
+FAILED_TEST = re.compile(rb"\[ERROR\] {3}\w")
 # The exit code of a check that cannot run in this copy of the project, as in Automake.
 SKIP_CODE = 77
 PASSED, SKIPPED = "passed", "SKIPPED"
@@ -106,7 +109,9 @@ def _run(check: Check, run: Run) -> Result:
         verdict = _execute(check.command_line(run.arguments), environment,
                            HUNG_FACTOR * run.budget + DOWNLOAD_ALLOWANCE_SECONDS, output.fileno(), unread)
         unread.seek(0)
-        last_lines = b"".join(collections.deque(unread, REPEATED_LINES)).decode(errors="replace")
+        failed_tests = [line for line in unread if FAILED_TEST.match(line)][:REPEATED_LINES]
+        unread.seek(0)
+        last_lines = b"".join([*failed_tests, *collections.deque(unread, REPEATED_LINES)]).decode(errors="replace")
     return Result(check.name, run, ready - begun, time.monotonic() - ready, verdict, last_lines)
 
 

@@ -49,6 +49,10 @@ class CommandLine(unittest.TestCase):
         repeated = "".join(f"{line}\n" for line in [*range(77, 101), "why"])
         self.expect(check(rows, "--tier=ci"), 1, f"=== a ended with\n{repeated}\n\n=== summary")
 
+    def test_failed_java_tests_are_repeated_too(self):
+        rows = '''row('a', 'echo "[ERROR]   KeysTest.move:7 why"; seq 100; false')'''
+        self.expect(check(rows, "--tier=ci"), 1, "=== a ended with\n[ERROR]   KeysTest.move:7 why\n76\n")
+
     def test_all_linters_run_first_and_a_failure_skips_the_rest(self):
         rows = "row('a', 'true'), row('b', 'false', LINT), row('c', 'true', LINT)"
         self.expect(check(rows, "--tier=ci", "--tier=lint"), 1, "1 passed, 1 failed, 1 skipped")
