@@ -2,6 +2,7 @@ package dev.marmot.sqlite.machine;
 
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Edit;
+import dev.marmot.sqlite.Held;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
 import dev.marmot.sqlite.RowImage;
@@ -228,6 +229,9 @@ final class InstallMerging {
   /** Call after that, when the conflict log has the snapshot's entries. */
   void after(long position) {
     overridden.forEach(this::logIfReplaced);
+    if (target.usesMirror()) {
+      followDuplicates();
+    }
     // All count as deferred at first, so that no page takes the rows of a later one for final.
     followed.forEach(this::defer);
     Follower follower = new Follower(tx, writers, self);
@@ -239,6 +243,18 @@ final class InstallMerging {
                 page.stream().flatMap(it -> tx.row(it).hidden().stream()).toList(),
                 position));
     follower.retry(position);
+  }
+
+  /** The mirror must not count a row as seen that this file's new UNIQUE index keeps out. */
+  private void followDuplicates() {
+    for (List<Held> page = tx.heldBefore(Long.MAX_VALUE, PAGE_ROWS);
+        !page.isEmpty();
+        page = tx.heldBefore(page.getLast().id(), PAGE_ROWS)) {
+      page.stream()
+          .map(it -> tx.row(it.image()))
+          .filter(it -> it.pending().isEmpty() && target.isIndexedHere(it))
+          .forEach(it -> followed.add(it.image().keyOnly(), 0));
+    }
   }
 
   private void defer(RowImage base, int tag) {
