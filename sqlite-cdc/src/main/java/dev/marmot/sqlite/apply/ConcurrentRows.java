@@ -235,7 +235,8 @@ final class ConcurrentRows {
       Optional<RowImage> sent = partInFlight(local.image(), versions);
       sent.ifPresent(it -> undone.remove(it.keyHash())); // it yields to ordered values
       Optional<RowImage> part = sent.or(() -> validPart(local.image(), versions));
-      Optional<RowImage> kept = part.or(() -> versions.ordered().apply(row));
+      Optional<RowImage> kept =
+          part.or(() -> versions.ordered().apply(row).filter(_ -> !hasLeft(row)));
       for (ReplicaRow collider :
           kept.filter(it -> undoing().isPresent())
               .map(it -> colliders(tx.row(it)))
@@ -258,6 +259,14 @@ final class ConcurrentRows {
         undoing().ifPresent(target -> baseOn(tx.row(kept.get()), target));
       }
     }
+  }
+
+  /** Whether pending writes have given another key to the ordered row of this one. */
+  private boolean hasLeft(ReplicaRow row) {
+    return undoing()
+        .flatMap(it -> it.newKey(row))
+        .filter(key -> !key.equals(row.image().key()))
+        .isPresent();
   }
 
   /**
@@ -286,7 +295,13 @@ final class ConcurrentRows {
   private Optional<RowImage> validPart(RowImage local, Versions versions) {
     ReplicaRow row = tx.row(local);
     MergeTarget target = undoing().filter(it -> !it.mayInsert(row, true)).orElse(null);
-    Optional<RowImage> ordered = versions.ordered().apply(row).filter(it -> !it.tombstone());
+    Optional<RowImage> ordered =
+        undoing()
+            .flatMap(it -> it.underFormerKey(row))
+            .or(() -> Optional.of(row).filter(it -> !hasLeft(it)))
+            .flatMap(versions.ordered())
+            .filter(it -> !it.tombstone())
+            .map(it -> it.under(local.key(), local.keyHash()));
     if (target == null || local.tombstone() || ordered.isEmpty()) {
       return Optional.empty();
     }
