@@ -6,7 +6,8 @@ import java.util.List;
  * What the writer of a row image did to the row (docs/internals/merging.md). Immutable.
  *
  * @param former of a patch, the previous values of all columns in its changed groups, in column
- *     order; of an insert, the first values of the counters that have changed since
+ *     order; of an insert, the first values of the counters that have changed since, or else
+ *     {@linkplain #hasMovedValues those of a row that had another key}
  * @param newKey of a tombstone, the key that an UPDATE has given the row; otherwise empty
  */
 public record Edit(Kind kind, List<Former> former, List<SqliteValue> newKey) {
@@ -123,6 +124,14 @@ public record Edit(Kind kind, List<Former> former, List<SqliteValue> newKey) {
   /** Whether it is a patch that tells the row which its writer had before. */
   public boolean hasBeforeImage() {
     return isPatch() && kind != Kind.WHOLE_ADDING;
+  }
+
+  /**
+   * Whether it is an insert that tells the values which its row had under a former key. It names at
+   * least one column, and none as a counter.
+   */
+  public boolean hasMovedValues() {
+    return kind == Kind.INSERT && !former.isEmpty() && !former.getFirst().counter();
   }
 
   /** Whether it is an update of which it is not known which columns it has changed. */

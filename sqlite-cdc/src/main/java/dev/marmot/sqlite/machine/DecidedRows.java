@@ -120,7 +120,7 @@ final class DecidedRows {
 
   private Decision decide(ProtocolRules rules, boolean contended) {
     List<List<RowImage>> pages = scratch.pages(rows);
-    pages.forEach(page -> new EarlierValues(tx).keep(applying, page));
+    pages.forEach(page -> new EarlierValues(tx).keep(applying, page, contended));
     List<RowImage> left =
         contended || pages.size() > 1 ? rows : new PlainWrites(tx).inMirror(rows, applying);
     return left.isEmpty()
@@ -221,10 +221,20 @@ final class DecidedRows {
    * for each correction, so that the origin's next change sets count as contended.
    */
   List<WriterEntry> writers(int slot) {
+    if (!decision.changesRows()) {
+      return List.of();
+    }
+    // The window has the other nodes' writes of a merged row under its former key.
+    Set<Long> merged = keys(decision.merged());
+    Stream<RowImage> moved =
+        rows.stream()
+            .filter(it -> it.edit().hasMovedValues() && merged.contains(it.keyHash()))
+            .map(it -> it.edited(Edit.WHOLE, false));
     long position = applying.position();
-    return decision.changesRows()
-        ? WriterWindow.entries(
-            Applying.ofMirror(-1, position).changes(), decision.derived(), position, slot)
-        : List.of();
+    return WriterWindow.entries(
+        Applying.ofMirror(-1, position).changes(),
+        joined(decision.derived(), scratch.list(moved)),
+        position,
+        slot);
   }
 }

@@ -125,13 +125,14 @@ final class FileFit implements Fit.Rules {
     }
     Optional<RowImage> seen = target.seen(row);
     Key waiting = new Key(row.image(), seen, Optional.empty(), ordered);
-    // The mirror must hear of a changed key, or it would take the row for a new one. It also logs a
-    // delete that a changed key has beaten.
+    // The mirror must hear of a changed key, or it would take the row for a new one. It also gives
+    // an update to a row that has left the key, and logs a delete of such a row.
     boolean hasLeft = !row.image().edit().newKey().isEmpty();
     if (row.image().over()
+        || hasLeft
         || target.newKey(row).isPresent()
         || (local.tombstone()
-            ? ordered.tombstone() || hasLeft || target.wasUpdatedLast(row)
+            ? ordered.tombstone() || target.wasUpdatedLast(row)
             : local.values().size() < local.shape().columns().size())) {
       return waiting;
     }

@@ -175,7 +175,9 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
     Deferrals deferrals = target().deferrals();
     Predicate<RowImage> isDeferred = it -> deferrals.contains(tx.row(it));
     boolean meetsDeferred = deferrals.mayExist() && ordered.stream().anyMatch(isDeferred);
-    if (meetsDeferred && deferrals.count() > target().bound(FEW_DEFERRED)) {
+    if (meetsDeferred
+        && deferrals.count() > target().bound(FEW_DEFERRED)
+        && ordered.stream().allMatch(it -> it.edit().newKey().isEmpty())) {
       Stream<RowImage> due =
           ordered.stream().filter(it -> !(isDeferred.test(it) && keepDeferred(tx.row(it))));
       write(List.of(), scratch().list(due), position);
@@ -291,7 +293,7 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
                 ? sent.map(RowImage::content)
                 : afterOwn(row, sent.get(), applying.changes());
     if (sent.isEmpty()) {
-      row.backfill();
+      backfill(row);
       // A row that does not say what was done to it may be another one, which the local row
       // replaces.
       boolean unedited = write.filter(it -> it.edit().kind() == Edit.Kind.NONE).isPresent();
@@ -302,6 +304,16 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
     }
     target().deferrals().shadow(row, seen);
     return Optional.of(ordered);
+  }
+
+  /** A migration's values are only for the local row if both sides mean one row by the key. */
+  private void backfill(ReplicaRow row) {
+    if (!target().addedColumns(row.image()).isEmpty()
+        && !row.image().edit().replaces()
+        && target().newKey(row).isEmpty()
+        && !target().reinserts(row)) {
+      row.backfill();
+    }
   }
 
   /** What a local row is based on that other nodes have written, too. */

@@ -4,10 +4,10 @@ import dev.marmot.sqlite.ChangeSet;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
 import dev.marmot.sqlite.Decision;
+import dev.marmot.sqlite.RowEvent;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
 import dev.marmot.sqlite.RowRefusedException;
-import dev.marmot.sqlite.WriterEntry;
 import dev.marmot.sqlite.apply.ApplyTransaction;
 import dev.marmot.sqlite.apply.Constraints;
 import dev.marmot.sqlite.apply.MergeTarget;
@@ -124,10 +124,7 @@ public final class Corrections {
   }
 
   private boolean isUnseen(long keyHash) {
-    WriterEntry writer = window.lastWriter(keyHash, changes.origin(), changes.file());
-    return writer != null
-        && writer.file() != changes.file()
-        && writer.position() > changes.shownOrOthers(keyHash);
+    return window.hasUnseenWrite(changes, keyHash);
   }
 
   /** For ordered rows that are rejected, or violate a CHECK. */
@@ -192,8 +189,12 @@ public final class Corrections {
               .filter(it -> push(it, versions, other -> true))
               .map(it -> draft.groups(row).validPart(row, it, this::isRefused));
     }
-    RowImage next = part.orElse(row);
-    if (!next.sameContent(row)) {
+    Optional<RowImage> back =
+        part.filter(it -> !isRefused(it)).isEmpty() ? underFormerKey(row) : Optional.empty();
+    RowImage next = back.orElse(part.orElse(row));
+    if (back.isPresent()) {
+      draft.log(change, row, Reason.UNDONE, winner(row), Optional.empty());
+    } else if (!next.sameContent(row)) {
       Optional<Conflict> nulls =
           Optional.ofNullable(draft.entries(change).get(Reason.UNDONE))
               .filter(it -> completed.containsKey(change));
@@ -204,6 +205,16 @@ public final class Corrections {
       draft.warn(change, Reason.UNDONE);
     }
     write(change, next);
+  }
+
+  /** The row under a key that it has had, if it fits there. */
+  private Optional<RowImage> underFormerKey(RowImage row) {
+    return history.steps(row).stream()
+        .filter(it -> it.kind() == RowEvent.Kind.CHANGED && Change.moves(it.before(), it.after()))
+        .map(it -> tx.under(row, it.before().key()))
+        .filter(it -> tx.row(it).stored().isEmpty() && draft.fit().formerly(it).isEmpty())
+        .filter(it -> !isRefused(it) && orphans.hasIntactParents(it))
+        .findFirst();
   }
 
   /** Takes out the rows that are in a row's way, if they all have somewhere to return to. */

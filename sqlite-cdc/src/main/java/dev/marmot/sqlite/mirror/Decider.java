@@ -44,6 +44,7 @@ public final class Decider {
   private final RowHistory history;
   private final Outcomes outcomes;
   private final UpdatedRows updatedRows;
+  private final OtherKeys otherKeys;
   private final IncompleteWrites incomplete;
   private final Map<Long, RowImage> sent;
 
@@ -72,6 +73,7 @@ public final class Decider {
     this.draft = new Draft(tx, window, applying);
     this.history = new RowHistory(tx, window, applying);
     this.outcomes = new Outcomes(draft);
+    this.otherKeys = new OtherKeys(tx, window, states, resolver, history);
     this.updatedRows = new UpdatedRows(target, draft, history, applying);
     this.sent = tx.merging().scratch().map();
     this.formerKeys = tx.merging().scratch().map();
@@ -132,8 +134,9 @@ public final class Decider {
     }
     history.add(draft, contended ? replacedKeys() : Stream.empty());
     draft.dropped().forEach(history::addToRemains);
-    if (!formerKeys.isEmpty()) {
-      new EarlierValues(tx).keepMoves(applying, draft.fit().changes());
+    otherKeys.keepTimes();
+    if (contended || !formerKeys.isEmpty()) {
+      new EarlierValues(tx).keepDecided(applying, draft.fit().changes(), contended);
     }
     rows.stream()
         .map(tx::row)
@@ -163,7 +166,12 @@ public final class Decider {
   }
 
   private boolean isPaired(RowImage row) {
-    return row.tombstone() && paired.contains(row.keyHash());
+    return row.tombstone() && hasLeft(row);
+  }
+
+  /** Whether the change set gives another key to the row that had this one. */
+  private boolean hasLeft(RowImage key) {
+    return paired.contains(key.keyHash());
   }
 
   private boolean isInsert(RowImage row) {
@@ -254,21 +262,37 @@ public final class Decider {
     Resolution one = resolve(image);
     RowEvent gone = correction(one.sent()).orElse(null);
     if (gone == null) {
-      return revivesForgotten(one) ? dropped(one) : one;
+      return followed(one).orElseGet(() -> revivesForgotten(one) ? dropped(one) : one);
     }
     boolean moves = gone.kind() == RowEvent.Kind.CORRECTED && !gone.after().tombstone();
-    Optional<RowImage> there =
-        history
-            .successor(gone)
-            .filter(it -> moves && !isWritten(it))
-            .flatMap(it -> tx.row(it).stored());
+    Optional<RowImage> there = moves ? successor(gone) : Optional.empty();
     if (there.isEmpty()) {
       // Only a removed new row can come back, and only under a free key.
       boolean free = !moves && Outcomes.ordered(one).tombstone();
       return free || one.effect() == Effect.DROPPED ? one : dropped(one);
     }
+    return redirected(one, there.get());
+  }
+
+  /** A patch follows its row to the key that a concurrent write has given it. */
+  private Optional<Resolution> followed(Resolution one) {
+    RowImage patch = one.sent();
+    if (patch.tombstone()
+        || !patch.edit().hasBeforeImage()
+        || patch.edit().kind() == Edit.Kind.UPSERT) {
+      return Optional.empty();
+    }
+    return departure(one).flatMap(this::successor).map(row -> redirected(one, row));
+  }
+
+  /** The stored row that has left a key by this event, unless the change set writes it directly. */
+  private Optional<RowImage> successor(RowEvent gone) {
+    return history.successor(gone).filter(it -> !isWritten(it)).flatMap(it -> tx.row(it).stored());
+  }
+
+  private Resolution redirected(Resolution one, RowImage row) {
     outcomes.ignored(one);
-    return merge(tx.under(one.sent(), there.get().key()), there.get());
+    return otherKeys.merge(one.sent(), row);
   }
 
   /** Whether a patch would bring back a row that has left its key before the history begins. */
@@ -298,7 +322,7 @@ public final class Decider {
     RowImage image = sent.get(key.keyHash());
     return image != null
         && (image.tombstone() ? image.edit().replaces() : !isInsert(image) || next(image) != null)
-        && correction(key).isEmpty();
+        && history.departure(key).isEmpty();
   }
 
   private Resolution dropped(Resolution one) {
@@ -344,19 +368,23 @@ public final class Decider {
     }
     RowImage result = one.result().content();
     boolean changes = one.effect() != Effect.DROPPED && !Change.same(result, Outcomes.ordered(one));
-    Optional<Change> change = yieldReferences(one);
+    Optional<Change> change = yieldReferences(one, one.sent());
     if (changes && change.isEmpty()) {
       change = Optional.of(add(one, result));
       updatedRows.decide(one, change.get(), gone);
     }
-    outcomes.add(one, change, written.keyHash() == image.keyHash());
+    boolean underItsKey = written.keyHash() == image.keyHash();
+    change.filter(_ -> !underItsKey).ifPresent(it -> otherKeys.redirected(it, written));
+    outcomes.add(one, change, underItsKey);
   }
 
   /**
    * A reference or referenced value that loses to a newer write counts as undone, so that the
    * origin's other rows find their way. Empty if none loses.
+   *
+   * @param key the one that the row is to have
    */
-  private Optional<Change> yieldReferences(Resolution one) {
+  private Optional<Change> yieldReferences(Resolution one, RowImage key) {
     RowImage ordered = Outcomes.ordered(one);
     if (one.losses().stream().noneMatch(outcomes::isOutdated)
         || draft.fit().formerly(ordered).isPresent()) {
@@ -366,8 +394,8 @@ public final class Decider {
     if (!history.matters(wanted, one.result())) {
       return Optional.empty();
     }
-    Change change = add(one, wanted);
-    draft.set(change, one.result().content());
+    Change change = add(one, wanted.under(key.key(), key.keyHash()));
+    draft.set(change, one.result().content().under(key.key(), key.keyHash()));
     return Optional.of(checked(change));
   }
 
@@ -446,18 +474,19 @@ public final class Decider {
     if (ordered.tombstone() || another || draft.fit().formerly(ordered).isPresent()) {
       Change created = checked(draft.fit().add(row.keyOnly(), row, Change.Source.WRITE));
       draft.inserted(created, one.sent());
-      outcomes.add(taken ? one.withoutLosses() : one, Optional.of(created), true);
+      outcomes.add(taken || hasLeft(image) ? one.withoutLosses() : one, Optional.of(created), true);
       return Optional.of(created);
     }
     if (taken && states.isOlder(row, ordered) && !ordered.sameContent(row)) {
       one = resolver.outdated(one);
       row = ordered;
     }
-    Optional<Change> change = yieldReferences(one);
-    outcomes.add(
-        one,
-        change.isPresent() ? change : Optional.of(add(one, row)),
-        true); // REPLACE is an update
+    Optional<Change> yielded = yieldReferences(one, row);
+    Change change = yielded.isPresent() ? yielded.get() : add(one, row); // REPLACE is an update
+    if (taken) {
+      draft.replaces(change);
+    }
+    outcomes.add(one, Optional.of(change), true);
     return Optional.empty();
   }
 
@@ -485,24 +514,10 @@ public final class Decider {
   private void join(Resolution insert) {
     RowImage sent = insert.sent();
     RowImage ordered = Outcomes.ordered(insert);
-    Resolution one = merge(new Duplicates(tx, applying.changes()).asUpdate(sent, ordered), ordered);
+    Resolution one =
+        otherKeys.merge(new Duplicates(tx, applying.changes()).asUpdate(sent, ordered), ordered);
     outcomes.joins(sent);
     outcomes.add(one, Optional.of(add(one, one.result().content())), true);
-  }
-
-  /** Resolves a write as concurrent with a stored row under its key. */
-  private Resolution merge(RowImage write, RowImage stored) {
-    boolean overwrites = write.tombstone() && hasUnseenWrite(stored);
-    RowState key = new RowState(new Race(true, overwrites, window.originOf(write), null), stored);
-    return resolver.resolve(write, key, states.checks(tx.row(write), key));
-  }
-
-  private boolean hasUnseenWrite(RowImage stored) {
-    WriterEntry last = window.lastWriter(stored.keyHash());
-    return last != null
-        && last.origin() != 0
-        && last.origin() != origin()
-        && last.position() > applying.changes().shownOrOthers(stored.keyHash());
   }
 
   /** The first change of a key wins over a later one, and any change of it over a delete. */
@@ -513,8 +528,9 @@ public final class Decider {
             && left.sent().keyHash() == formerKey.keyHash();
     Change change;
     if (left.effect() != Effect.DROPPED && !Outcomes.ordered(left).tombstone()) {
-      change = add(left, arrived.sent().content());
-      outcomes.add(left, Optional.of(change), vacated);
+      Optional<Change> merged = mergeMoved(arrived.sent(), left);
+      change = merged.orElseGet(() -> add(left, arrived.sent().content()));
+      outcomes.add(merged.isPresent() ? left.withoutLosses() : left, Optional.of(change), vacated);
     } else {
       outcomes.ignored(left);
       change = changeKeyLate(left, arrived);
@@ -523,8 +539,32 @@ public final class Decider {
       }
     }
     boolean joins = !change.isNew() && !Change.moves(change.former(), change.wanted());
-    outcomes.add(taken && !joins ? arrived.withoutLosses() : arrived, Optional.of(change), true);
+    boolean replacesNothing =
+        joins ? arrived.sent().edit().hasMovedValues() : taken || hasLeft(arrived.sent());
+    outcomes.add(
+        replacesNothing ? arrived.withoutLosses() : arrived.asDelete(), Optional.of(change), true);
     return change;
+  }
+
+  /** The row keeps the concurrent values under its new key. Empty if it has travelled whole. */
+  private Optional<Change> mergeMoved(RowImage key, Resolution found) {
+    RowImage ordered = Outcomes.ordered(found);
+    RowImage patch = otherKeys.patchOf(key, ordered).orElse(null);
+    if (patch == null) {
+      return Optional.empty();
+    }
+    Change change;
+    if (contended) {
+      Resolution one = otherKeys.merge(patch, ordered);
+      change =
+          yieldReferences(one, key)
+              .orElseGet(() -> add(one, one.result().content().under(key.key(), key.keyHash())));
+      outcomes.add(one, Optional.of(change), false);
+    } else {
+      change = add(found, key.content());
+    }
+    otherKeys.moved(change, patch, contended);
+    return Optional.of(change);
   }
 
   /**
@@ -538,7 +578,7 @@ public final class Decider {
         gone.flatMap(history::successor).filter(it -> !ordered(tx, tx.row(it)).tombstone());
     if (first.filter(it -> it.keyHash() == row.keyHash()).isPresent()) {
       outcomes.joins(row);
-      return add(arrived, row);
+      return mergeMoved(arrived.sent(), arrived).orElseGet(() -> add(arrived, row));
     }
     Change change = draft.fit().add(row.keyOnly(), row, Change.Source.WRITE);
     gone.ifPresent(it -> draft.departed(change, it));

@@ -46,6 +46,7 @@ public final class Draft {
   private final Set<List<Object>> droppedParents;
 
   private final Set<Change> returned;
+  private final Set<Change> replacements;
 
   /** The key hashes of the dropped updates that a returned row has taken in after all. */
   private final Set<Long> rescued;
@@ -77,6 +78,7 @@ public final class Draft {
     this.dropped = scratch.map();
     this.droppedParents = scratch.set();
     this.returned = scratch.set();
+    this.replacements = scratch.set();
     this.rescued = scratch.set();
   }
 
@@ -131,6 +133,9 @@ public final class Draft {
   /** The change's row with the former values in the parts that have these columns. */
   RowImage without(Change change, Collection<Integer> columns, boolean key) {
     RowImage former = change.former();
+    if (replacements.contains(change)) {
+      return former;
+    }
     RowImage row = revert(change.row(), change.row(), former, columns);
     row = key ? tx.under(row, former.key()) : row;
     if (!target.violatesCheck(tx.row(row)) || target.violatesCheck(tx.row(former))) {
@@ -219,6 +224,11 @@ public final class Draft {
   /** The change is this insert of an application. */
   void inserted(Change change, RowImage sent) {
     inserts.put(change, sent.edit());
+  }
+
+  /** The wanted row is another one than the former, so an undo must not mix their values. */
+  void replaces(Change change) {
+    replacements.add(change);
   }
 
   /** The change's row with the edit of that insert; empty for any other change. */

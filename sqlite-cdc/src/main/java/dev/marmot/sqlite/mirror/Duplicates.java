@@ -35,7 +35,7 @@ record Duplicates(ApplyTransaction tx, ChangeSet changes) {
         || target.isAlteredAfter(row, changes.origin(), changes.base())) {
       return false;
     }
-    List<SqliteValue> values = new ArrayList<>(RowPatches.before(insert).values());
+    List<SqliteValue> values = new ArrayList<>(RowPatches.before(increments(insert)).values());
     for (int counter : target.groups(row).orElseThrow().counters()) {
       SqliteValue count = earlier.values().get(counter);
       if (!values.set(counter, count).equals(ZERO) || !(count instanceof SqliteValue.Int)) {

@@ -43,21 +43,28 @@ public record EarlierValues(ApplyTransaction tx) {
     return tx.merging();
   }
 
-  /** Call before the rows are written. It also keeps their {@link WriteTimes}. */
-  public void keep(Applying applying, List<RowImage> rows) {
+  /**
+   * Call before the rows are written. It also keeps their {@link WriteTimes}.
+   *
+   * @param contended if so, only the decision tells which values are replaced
+   */
+  public void keep(Applying applying, List<RowImage> rows, boolean contended) {
     WriteTimes.keep(tx, applying, rows);
     List<RowImage> inverses = new ArrayList<>();
     for (RowImage row : rows) {
       Edit edit = row.edit();
       if (isSeed(applying, row)) {
         inverses.add(row.keyOnly());
-      } else if (edit.isWhole()) {
+      } else if (!contended && edit.isWhole()) {
         ReplicaRow written = tx.row(row);
         written
             .stored()
             .flatMap(it -> asPatch(it, written))
             .ifPresent(patch -> inverses.add(inverse(patch)));
-      } else if (edit.isPatch() && edit.kind() != Edit.Kind.UPSERT && !edit.former().isEmpty()) {
+      } else if (!contended
+          && edit.isPatch()
+          && edit.kind() != Edit.Kind.UPSERT
+          && !edit.former().isEmpty()) {
         inverses.add(inverse(row));
       }
     }
@@ -71,10 +78,10 @@ public record EarlierValues(ApplyTransaction tx) {
   }
 
   /** Call after the decision. A row can change its values together with its key. */
-  void keepMoves(Applying applying, List<Change> changes) {
+  void keepDecided(Applying applying, List<Change> changes, boolean contended) {
     List<RowImage> inverses = target().scratch().rows();
     for (Change change : changes) {
-      if (!change.isDerived() && Change.moves(change.former(), change.row())) {
+      if (!change.isDerived() && (contended || Change.moves(change.former(), change.row()))) {
         asPatch(change.former(), tx.row(change.row()))
             .filter(it -> !it.edit().former().isEmpty())
             .ifPresent(it -> inverses.add(inverse(it)));
@@ -92,6 +99,7 @@ public record EarlierValues(ApplyTransaction tx) {
   private Optional<RowImage> asPatch(RowImage before, ReplicaRow row) {
     RowImage image = row.image();
     return Optional.of(before)
+        .filter(it -> !it.tombstone() && !image.tombstone())
         .filter(
             it -> it.shape().equals(image.shape()) && it.values().size() == image.values().size())
         .flatMap(it -> target().groups(row).map(groups -> groups.diff(it.values(), image.values())))

@@ -106,6 +106,12 @@ final class OrphanRules {
     }
   }
 
+  /** Whether each reference of an earlier version of a row still names the same parent. */
+  boolean hasIntactParents(RowImage row) {
+    return target.constraints().from(row.table()).stream()
+        .allMatch(it -> it.of(row).map(values -> usedParents.isIntact(it, values)).orElse(true));
+  }
+
   /** Empty if the child has its parent, or its application wanted it to have none. */
   private Optional<Fate> fate(Child child) {
     Optional<Change> own = draft.fit().under(child.row());

@@ -203,8 +203,10 @@ final class Outcomes {
 
   /** The {@link Resolver}'s entries, less those of values that are back since. */
   private void logLosses(Sent row) {
-    for (Conflict entry : row.losses()) {
+    for (Conflict loss : row.losses()) {
       Change change = row.change().orElse(null);
+      Conflict entry =
+          change != null && row.effect() == Effect.MERGED ? underKey(loss, change.row()) : loss;
       if (change == null || isOutdated(entry)) {
         conflicts.add(entry);
       } else if (entry.reason() == Reason.UNDONE) {
@@ -217,6 +219,13 @@ final class Outcomes {
     }
   }
 
+  /** Lost values are restored to the row under the key that it has now. */
+  private static Conflict underKey(Conflict entry, RowImage row) {
+    return Change.moves(entry.losing(), row)
+        ? entry.with(entry.losing().under(row.key(), row.keyHash()), entry.reason())
+        : entry;
+  }
+
   /** The change set's own values have lost to newer ones, whatever becomes of its row. */
   boolean isOutdated(Conflict entry) {
     int origin = draft.applying().changes().origin();
@@ -226,7 +235,7 @@ final class Outcomes {
   }
 
   private static Optional<Conflict> overwritten(Conflict entry, Change change) {
-    if (Change.same(change.row(), change.wanted())) {
+    if (change.row().values().equals(change.wanted().values())) {
       return Optional.of(entry);
     }
     List<Integer> changed = change.row().tombstone() ? List.of() : change.columns();

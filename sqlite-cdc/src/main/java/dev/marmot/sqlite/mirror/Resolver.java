@@ -48,6 +48,13 @@ public record Resolver(int origin, long position, Predicate<MergeRule> keeps) {
     Resolution withoutLosses() {
       return new Resolution(effect, sent, key, result, List.of());
     }
+
+    /** The same where another row takes the key, and may have an entry of its own there. */
+    Resolution asDelete() {
+      List<Conflict> deleted =
+          losses.stream().map(it -> it.with(it.losing(), Reason.DELETED)).toList();
+      return new Resolution(effect, sent, key, result, deleted);
+    }
   }
 
   /**

@@ -19,6 +19,7 @@ import dev.marmot.sqlite.mirror.RowState.Race;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -128,6 +129,12 @@ public final class RowStates {
 
   /** In a mirror; null if nothing can keep the write from taking effect. */
   Resolver.@Nullable Checks checks(ReplicaRow row, RowState key) {
+    return checks(row, key, () -> times.rivals(row.image(), key));
+  }
+
+  /** The same with the concurrent writes that the caller finds. */
+  Resolver.@Nullable Checks checks(
+      ReplicaRow row, RowState key, Supplier<Map<Integer, Write>> concurrent) {
     Race race = key.race();
     ColumnGroups groups =
         race.concurrent() && race.replacer() == null ? target().groups(row).orElse(null) : null;
@@ -135,7 +142,7 @@ public final class RowStates {
       return null;
     }
     RowImage sent = row.image();
-    Map<Integer, Write> rivals = times.rivals(sent, key);
+    Map<Integer, Write> rivals = concurrent.get();
     List<Integer> added = List.of();
     if (!rivals.isEmpty() && isMigrated(row)) {
       // No other write supplies a new column, and a row that was only converted has no time.

@@ -33,7 +33,7 @@ import java.util.stream.Stream;
  */
 record WriteTimes(ApplyTransaction tx, WriterWindow window, Applying applying) {
   private static final Hasher64 XXH3 = Hashing.xxh3_64();
-  private static final BinaryOperator<Write> NEWER = BinaryOperator.maxBy(Write.BY_TIME);
+  static final BinaryOperator<Write> NEWER = BinaryOperator.maxBy(Write.BY_TIME);
 
   /** Keeps the times of these rows of a change set. */
   static void keep(ApplyTransaction tx, Applying applying, List<RowImage> rows) {
@@ -94,7 +94,7 @@ record WriteTimes(ApplyTransaction tx, WriterWindow window, Applying applying) {
         for (int column = 0; column < row.values().size(); column++) {
           values.add(hashes.of(row, column));
         }
-      } else if (overwrites || unique || !row.movable()) {
+      } else if (!edit.hasMovedValues() && (overwrites || unique || !row.movable())) {
         // An insert that has lost may share single values with the row that stays.
         values.begin(row.writtenMillis(), seen);
         values.add(hashes.ofRow(row, untimed));
@@ -205,6 +205,21 @@ record WriteTimes(ApplyTransaction tx, WriterWindow window, Applying applying) {
       }
     }
     return rivals;
+  }
+
+  /**
+   * The writes of a row's values that the origin had not seen, if they were made under this key.
+   */
+  Map<Integer, Write> unseen(RowImage row) {
+    return isReadable(row) ? ofAllColumns(row, changes().shownOrOthers(row.keyHash())) : Map.of();
+  }
+
+  /** Keeps another node's write of a value again, under the key that the row has got. */
+  void carry(RowImage row, int column, Write write) {
+    StoredTimes.Values values = new StoredTimes.Values(write.origin(), changes().capturedMillis());
+    values.begin(write.millis(), write.seen());
+    values.add(new Hashes(row.shape()).of(row, column));
+    tx.merging().times().add(applying.position(), write.file(), values);
   }
 
   private static boolean isReadable(RowImage row) {

@@ -90,6 +90,16 @@ public record WriterWindow(WriterLog log, long seen) {
     return writer == null ? 0 : writer.origin();
   }
 
+  /**
+   * Whether another node has written a key last, and the origin of a change set had not seen it.
+   */
+  boolean hasUnseenWrite(ChangeSet changes, long keyHash) {
+    WriterEntry last = lastWriter(keyHash, changes.origin(), changes.file());
+    return last != null
+        && last.file() != changes.file()
+        && last.position() > changes.shownOrOthers(keyHash);
+  }
+
   /** The position of that write; -1 if it is not known. */
   public long positionOf(RowImage row) {
     WriterEntry writer = lastWriter(row.keyHash());

@@ -71,6 +71,11 @@ final class KeyMoves {
     return Optional.ofNullable(newKeys.get(keyHash));
   }
 
+  /** The hash of the key that the row under this one had at the beginning; empty if it is new. */
+  Optional<Long> source(long keyHash) {
+    return Optional.ofNullable(places.get(keyHash)).filter(Place::taken).map(Place::source);
+  }
+
   /** Whether the key has a row again, after its former one has left it. */
   boolean isReused(long keyHash) {
     Place place = places.get(keyHash);

@@ -12,6 +12,7 @@ import dev.marmot.sqlite.file.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.file.codec.Slicer;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -111,7 +112,9 @@ public final class RowEdits {
     }
     if (rekeyed) {
       KeyMoves moves = tail.moves().read(view, this::earlier);
-      described.replaceAll(row -> withNewKey(row, moves));
+      for (int i = 0; i < described.size(); i++) {
+        described.set(i, withMovedValues(withNewKey(described.get(i), moves), moves));
+      }
     }
     List<RowImage> sent = new ArrayList<>(rows.size());
     Map<TableShape, RowImage> largestTransient = new LinkedHashMap<>();
@@ -165,6 +168,44 @@ public final class RowEdits {
     return moved(row, Edit.Kind.INSERT, key);
   }
 
+  /** A row that has changed its key is compared with what it was under the former one. */
+  private RowImage withMovedValues(RowImage row, KeyMoves moves) throws SQLException {
+    Long source = moves.source(row.keyHash()).orElse(null);
+    if (source == null || row.resent() || row.values().isEmpty()) {
+      return row;
+    }
+    boolean isBack = source == row.keyHash();
+    if (row.edit().kind() != (isBack ? Edit.Kind.WHOLE : Edit.Kind.INSERT)) {
+      return row;
+    }
+    TrackedTable table = versions.table(tail.view(), tail.view().number(row.table()));
+    KeyHistory left = versions.get(table, source);
+    RowImage before =
+        left == null || left.resendsAfter(tail.afterSeq())
+            ? null
+            : earlier(left, tail.afterSeq(), true);
+    if (table == null
+        || before == null
+        || before.tombstone()
+        || !before.shape().equals(row.shape())) {
+      return row;
+    }
+    Edit patch = table.groups(policy, options).diff(before.values(), row.values());
+    RowImage told = row.edited(isBack ? patch : asMovedValues(patch, row), row.over());
+    return Slicer.rawBytes(told) > options.maxRowBytes() ? row : told;
+  }
+
+  /** Where no value has changed, the shortest one says that the others are known. */
+  private static Edit asMovedValues(Edit patch, RowImage row) {
+    List<Edit.Former> former =
+        patch.former().stream().map(it -> new Edit.Former(it.column(), it.value(), false)).toList();
+    if (former.isEmpty()) {
+      SqliteValue shortest = Collections.min(row.values(), Comparator.comparingLong(Slicer::bytes));
+      former = List.of(new Edit.Former(row.values().indexOf(shortest), shortest, false));
+    }
+    return new Edit(Edit.Kind.INSERT, former, row.edit().newKey());
+  }
+
   private static RowImage moved(RowImage row, Edit.Kind kind, List<SqliteValue> newKey) {
     return row.edited(new Edit(kind, List.of(), newKey), row.over());
   }
@@ -216,8 +257,13 @@ public final class RowEdits {
 
   /** Under a deferred key, the file has not had the mirror's row. */
   private @Nullable RowImage earlier(KeyHistory history, long maxSeq) throws SQLException {
-    boolean mayBeDeferred = deferred.hasOthersSince() || deferred.containsSince(history.keyHash());
-    List<RowImage> kept = mayBeDeferred ? shadowed.under(history.key(), false) : List.of();
+    return earlier(
+        history, maxSeq, deferred.hasOthersSince() || deferred.containsSince(history.keyHash()));
+  }
+
+  private @Nullable RowImage earlier(KeyHistory history, long maxSeq, boolean mayBeShadowed)
+      throws SQLException {
+    List<RowImage> kept = mayBeShadowed ? shadowed.under(history.key(), false) : List.of();
     if (kept.isEmpty()) {
       return versions.at(history, maxSeq, base);
     }

@@ -79,7 +79,8 @@ public final class Slicer {
     return size;
   }
 
-  private static long bytes(SqliteValue value) {
+  /** The same for one value. */
+  public static long bytes(SqliteValue value) {
     if (value instanceof SqliteValue.Text text) {
       return text.bytes().length;
     }

@@ -83,6 +83,7 @@ final class MergeScriptsTest {
     read("/row-rules.txt", scripts);
     read("/claim-rules.txt", scripts);
     read("/time-rules.txt", scripts);
+    read("/key-rules.txt", scripts);
     read("/size-rules.txt", scripts);
     read("/migration-rules.txt", scripts);
     return scripts;

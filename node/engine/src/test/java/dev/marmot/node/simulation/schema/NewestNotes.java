@@ -13,14 +13,7 @@ final class NewestNotes {
   private final List<Write> writes = new ArrayList<>();
 
   /** A commit that has written a row, and perhaps its note. */
-  record Write(
-      String row,
-      int node,
-      long millis,
-      String before,
-      String after,
-      List<String> key,
-      boolean changesKey) {
+  record Write(String row, int node, long millis, String before, String after, List<String> key) {
     boolean setsNote() {
       return !before.equals(after);
     }
@@ -51,11 +44,6 @@ final class NewestNotes {
         .toList();
   }
 
-  /** A changed key wins over an update, as a delete does, and the whole row is logged. */
-  boolean hasChangedKey(String row) {
-    return of(row).anyMatch(Write::changesKey);
-  }
-
   /** Whether that node has written the note, unless it is older than the race. */
   boolean mayBeOf(String note, int node) {
     return setting(note).filter(it -> it.node() != node).isEmpty();
@@ -66,16 +54,22 @@ final class NewestNotes {
    * note's writer had not seen. The writes that one node makes of a row can travel together, and
    * then all have the newest time.
    *
-   * @param whole whether any write under its key replaces the note
+   * @param whole whether any write of its row replaces the note
+   * @param replaced whether another row under its key can, too
    */
-  boolean mayLose(String row, String note, boolean whole) {
+  boolean mayLose(String row, String note, boolean whole, boolean replaced) {
     return setting(note).stream()
         .allMatch(
             loser ->
                 writes.stream()
-                    .filter(it -> it.row().equals(row) || (whole && it.key().equals(loser.key())))
+                    .filter(
+                        it -> it.row().equals(row) || (replaced && it.key().equals(loser.key())))
                     .filter(it -> it.node() != loser.node())
-                    .filter(it -> whole || (it.setsNote() && !hasSeen(loser, it)))
+                    .filter(
+                        it ->
+                            whole
+                                || !it.row().equals(row)
+                                || (it.setsNote() && !hasSeen(loser, it)))
                     .anyMatch(
                         it ->
                             lastMillis(it.row(), it.node()) >= loser.millis()

@@ -356,13 +356,7 @@ final class RaceTrial implements AutoCloseable {
           if (!row.equals(before.get(name)) || named.test(row)) {
             notes.wrote(
                 new NewestNotes.Write(
-                    name,
-                    id,
-                    millis,
-                    old.version().note(),
-                    row.version().note(),
-                    key(row),
-                    !key(old).equals(key(row))));
+                    name, id, millis, old.version().note(), row.version().note(), key(row)));
           }
         });
   }
@@ -462,6 +456,7 @@ final class RaceTrial implements AutoCloseable {
     judgeFirstClaims(after, entries);
     judgeDeletes(after, entries);
     judgeNotes(after, entries);
+    judgeMovedRows(before, after, entries);
     judgeWholeRows(versions(before), versions(after), entries);
     entries.forEach(it -> earlier.add(MergingCluster.identity(it)));
   }
@@ -483,15 +478,16 @@ final class RaceTrial implements AutoCloseable {
           && (entry.lostColumns().isEmpty() || entry.lostColumns().contains("note"))) {
         String name = text(entry.losing(), "born");
         String note = text(entry.losing(), "note");
+        boolean overwrites = whole.containsKey(entry.losing().table());
         expect(
             deleted.contains(name)
-                || (entry.lostColumns().isEmpty() && notes.hasChangedKey(name))
-                || notes.mayLose(name, note, whole.containsKey(entry.losing().table())),
+                || notes.mayLose(
+                    name, note, overwrites, overwrites || entry.lostColumns().isEmpty()),
             "a note overwritten by no newer write",
             name);
         // The entry of a whole row names the node that wrote any of its columns last.
         expect(
-            whole.containsKey(entry.losing().table())
+            overwrites
                 || entry.lostColumns().isEmpty()
                 || notes.mayBeOf(note, entry.losingOrigin()),
             "a note logged under another node",
@@ -513,10 +509,26 @@ final class RaceTrial implements AutoCloseable {
         });
   }
 
+  /** An update follows its row to another key. */
+  private void judgeMovedRows(
+      Map<String, Row> before, Map<String, Row> after, List<Conflict> entries) {
+    for (Conflict entry : entries) {
+      if (entry.reason() == Conflict.Reason.DELETED && !entry.lostColumns().isEmpty()) {
+        String name = text(entry.losing(), "born");
+        expect(
+            !before.containsKey(name) || !after.containsKey(name) || isDeleted(name, before),
+            "an update lost, although nobody has deleted its row",
+            name);
+      }
+    }
+  }
+
   /** Marmot invents no value, and every write that has lost is in the log. */
   private void judgeValues(List<Conflict> entries) throws SQLException {
     Set<RaceValues.Value> after = values.read(cluster.file(1));
     expect(values.invented(after).isEmpty(), "an invented value", values.invented(after));
+    List<List<String>> strays = values.backfilledFromOthers(cluster.file(1));
+    expect(strays.isEmpty(), "a backfill has reached another row", strays);
     for (RaceValues.Value lost : values.lost(after, entries)) {
       expect(isDisposable(lost.table()), "a write lost without an entry", lost);
     }

@@ -7,6 +7,7 @@ import dev.marmot.sqlite.SqliteValue;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -60,6 +61,25 @@ final class RaceValues {
   /** The values that nobody has written. */
   Set<Value> invented(Set<Value> after) {
     return Sets.difference(after, Sets.union(initial, written));
+  }
+
+  /** The rows whose added columns hold neither a default nor the row's own backfill. */
+  List<List<String>> backfilledFromOthers(Connection file) throws SQLException {
+    List<List<String>> rows = new ArrayList<>();
+    for (RaceTable table : tables) {
+      for (List<String> added :
+          Shop.read(
+              file,
+              "SELECT name FROM pragma_table_info('%s') WHERE name GLOB 'c[0-9]*'"
+                  .formatted(table.name()))) {
+        rows.addAll(
+            Shop.read(
+                file,
+                "SELECT born, %2$s FROM %1$s WHERE %2$s NOT IN (born, 7)"
+                    .formatted(table.name(), added.getFirst())));
+      }
+    }
+    return rows;
   }
 
   /** The written values that are neither in their rows nor in the conflict log. */
