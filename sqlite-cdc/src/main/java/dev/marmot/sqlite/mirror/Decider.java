@@ -285,9 +285,15 @@ public final class Decider {
     return departure(one).flatMap(this::successor).map(row -> redirected(one, row));
   }
 
-  /** The stored row that has left a key by this event, unless the change set writes it directly. */
+  /**
+   * The ordered row that has left a key by this event, unless the change set writes it directly.
+   */
   private Optional<RowImage> successor(RowEvent gone) {
-    return history.successor(gone).filter(it -> !isWritten(it)).flatMap(it -> tx.row(it).stored());
+    return history
+        .successor(gone)
+        .filter(it -> !isWritten(it))
+        .map(it -> ordered(tx, tx.row(it)))
+        .filter(it -> !it.tombstone());
   }
 
   private Resolution redirected(Resolution one, RowImage row) {
@@ -553,18 +559,29 @@ public final class Decider {
     if (patch == null) {
       return Optional.empty();
     }
-    Change change;
-    if (contended) {
-      Resolution one = otherKeys.merge(patch, ordered);
-      change =
-          yieldReferences(one, key)
-              .orElseGet(() -> add(one, one.result().content().under(key.key(), key.keyHash())));
-      outcomes.add(one, Optional.of(change), false);
-    } else {
-      change = add(found, key.content());
-    }
-    otherKeys.moved(change, patch, contended);
+    boolean updated = contended && !RowPatches.before(patch).values().equals(ordered.values());
+    Change change =
+        updated ? merged(otherKeys.merge(patch, ordered), key) : add(found, key.content());
+    otherKeys.moved(change, patch, updated);
     return Optional.of(change);
+  }
+
+  /** A change of key that has lost still updates the row. */
+  private void mergeValues(RowImage insert, RowImage ordered) {
+    otherKeys
+        .patchOf(insert, ordered)
+        .filter(it -> !it.edit().former().isEmpty())
+        .map(it -> otherKeys.merge(it, ordered))
+        .ifPresent(one -> otherKeys.redirected(merged(one, ordered), one.sent()));
+  }
+
+  /** The change of a merged row, which is to have this key. */
+  private Change merged(Resolution one, RowImage key) {
+    Change change =
+        yieldReferences(one, key)
+            .orElseGet(() -> add(one, one.result().content().under(key.key(), key.keyHash())));
+    outcomes.add(one, Optional.of(change), false);
+    return change;
   }
 
   /**
@@ -583,6 +600,7 @@ public final class Decider {
     Change change = draft.fit().add(row.keyOnly(), row, Change.Source.WRITE);
     gone.ifPresent(it -> draft.departed(change, it));
     if (first.isPresent()) {
+      gone.flatMap(this::successor).ifPresent(it -> mergeValues(arrived.sent(), it));
       draft.displace(change, window.originOf(first.get()), first.map(Conflict::absorbing));
     } else if (gone.filter(history::isRemoved).isPresent() || isForgotten(left.sent())) {
       draft.displace(change, 0, Optional.empty());

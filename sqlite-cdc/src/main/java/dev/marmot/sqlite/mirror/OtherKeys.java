@@ -8,6 +8,7 @@ import dev.marmot.sqlite.apply.ApplyTransaction;
 import dev.marmot.sqlite.capture.patch.StoredTimes.Write;
 import dev.marmot.sqlite.mirror.Resolver.Resolution;
 import dev.marmot.sqlite.mirror.RowState.Race;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -78,19 +79,10 @@ final class OtherKeys {
             && writer != 0
             && (unseen.isPresent() || window.hasUnseenWrite(applying.changes(), stored.keyHash()));
     RowState key = new RowState(new Race(true, overwrites, writer, null), stored);
-    RowImage asked = write.over() ? here.unseeing() : here;
+    LongFunction<Map<Integer, Write>> rivals =
+        hash -> times.rivals(hashed(write, hash), new RowState(key.race(), hashed(stored, hash)));
     return resolver.resolve(
-        here,
-        key,
-        states.checks(
-            tx.row(here),
-            key,
-            () ->
-                underEachKey(
-                    stored,
-                    hash ->
-                        times.rivals(
-                            hashed(asked, hash), new RowState(key.race(), hashed(stored, hash))))));
+        here, key, states.checks(tx.row(here), key, () -> underEachKey(stored, rivals)));
   }
 
   private Map<Integer, Write> unseen(RowImage stored) {
@@ -109,6 +101,7 @@ final class OtherKeys {
     return newest;
   }
 
+  /** Times are found by the hash of a key alone. */
   private static RowImage hashed(RowImage row, long keyHash) {
     RowImage other = row.under(row.key(), keyHash);
     return row.over() ? other.unseeing() : other;
@@ -119,14 +112,19 @@ final class OtherKeys {
     written.add(new Written(change, write, List.of()));
   }
 
-  /** The change gives its row another key. Call before the history has that. */
-  void moved(Change change, RowImage patch, boolean contended) {
-    Map<Integer, Write> unseen = contended ? unseen(change.former()) : Map.of();
-    written.add(
-        new Written(
-            change,
-            patch,
-            unseen.entrySet().stream().map(it -> new Kept(it.getKey(), it.getValue())).toList()));
+  /**
+   * The change gives its row another key. Call before the history has that.
+   *
+   * @param updated whether the row has values that the origin had not seen
+   */
+  void moved(Change change, RowImage patch, boolean updated) {
+    List<Kept> unseen = new ArrayList<>();
+    if (updated) {
+      unseen(change.former()).forEach((column, write) -> unseen.add(new Kept(column, write)));
+    }
+    if (updated || !patch.edit().former().isEmpty()) {
+      written.add(new Written(change, patch, List.copyOf(unseen)));
+    }
   }
 
   /** Keeps the times of the values under the keys that their rows have in the end. */

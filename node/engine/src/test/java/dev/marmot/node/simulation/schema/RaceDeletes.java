@@ -45,10 +45,7 @@ final class RaceDeletes {
     deleted.putAll(node, names);
   }
 
-  /**
-   * The deleted rows that are still there, although the log has neither their delete nor the row
-   * that was to get their key.
-   */
+  /** The deleted rows that are still there, although the log lacks their delete. */
   List<Row> undoneSilently(Map<String, Row> after, List<Conflict> entries) {
     return deleted.values().stream()
         .filter(name -> entries.stream().noneMatch(it -> isDeleteOf(it.losing(), name)))
@@ -58,7 +55,7 @@ final class RaceDeletes {
 
   private boolean isDeleteOf(RowImage image, String name) {
     return image.table().equals(table(name).name())
-        && (image.tombstone() || !RaceValues.text(image, "born").equals(name))
+        && image.tombstone()
         && values(name, "id").contains(RaceValues.text(image.key().getLast()));
   }
 
