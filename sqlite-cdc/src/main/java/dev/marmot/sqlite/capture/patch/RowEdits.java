@@ -111,10 +111,7 @@ public final class RowEdits {
               : edited);
     }
     if (rekeyed) {
-      KeyMoves moves = tail.moves().read(view, this::earlier);
-      for (int i = 0; i < described.size(); i++) {
-        described.set(i, withMovedValues(withNewKey(described.get(i), moves), moves));
-      }
+      followMoves(described);
     }
     List<RowImage> sent = new ArrayList<>(rows.size());
     Map<TableShape, RowImage> largestTransient = new LinkedHashMap<>();
@@ -151,6 +148,13 @@ public final class RowEdits {
     }
     RowImage before = row.edit().isPatch() ? row : before(row, history, List.of(), afterSeq);
     return before != null && before.tombstone();
+  }
+
+  private void followMoves(List<RowImage> rows) throws SQLException {
+    KeyMoves moves = tail.moves().read(tail.view(), this::earlier);
+    for (int i = 0; i < rows.size(); i++) {
+      rows.set(i, withMovedValues(withNewKey(rows.get(i), moves), moves));
+    }
   }
 
   /** If the row that had the key has left, a row that is there now is an insert. */
