@@ -45,7 +45,10 @@ final class RaceDeletes {
     deleted.putAll(node, names);
   }
 
-  /** The deleted rows that are still there, although the log lacks their delete. */
+  /**
+   * The deleted rows that are still there, although the log has neither their delete nor the row
+   * that was to get their key.
+   */
   List<Row> undoneSilently(Map<String, Row> after, List<Conflict> entries) {
     return deleted.values().stream()
         .filter(name -> entries.stream().noneMatch(it -> isDeleteOf(it.losing(), name)))
@@ -55,7 +58,7 @@ final class RaceDeletes {
 
   private boolean isDeleteOf(RowImage image, String name) {
     return image.table().equals(table(name).name())
-        && image.tombstone()
+        && (image.tombstone() || !RaceValues.text(image, "born").equals(name))
         && values(name, "id").contains(RaceValues.text(image.key().getLast()));
   }
 
