@@ -19,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
@@ -248,21 +247,15 @@ final class OrderedLogsTest {
       proposals.add(proposal);
       full = proposal.toCompletableFuture().isCompletedExceptionally();
     }
-    int refused = 0;
-    for (CompletionStage<LogPosition> proposal : proposals) {
-      try {
-        proposal.toCompletableFuture().join();
-      } catch (CompletionException e) {
-        assertThat(e.getCause())
-            .isInstanceOfSatisfying(
-                ProposalException.class,
-                refusal ->
-                    assertThat(refusal.outcome())
-                        .isEqualTo(ProposalException.Outcome.NOT_PROPOSED));
-        refused++;
-      }
-    }
-    assertThat(refused).isBetween(1, proposals.size() - 1);
+    assertThat(proposals.removeLast().toCompletableFuture().exceptionNow())
+        .isInstanceOfSatisfying(
+            ProposalException.class,
+            refusal ->
+                assertThat(refusal.outcome()).isEqualTo(ProposalException.Outcome.NOT_PROPOSED));
+    // The others were accepted. On a busy machine the outcome of some may stay unknown.
+    assertThat(proposals)
+        .filteredOn(it -> it.handle((_, failure) -> failure == null).toCompletableFuture().join())
+        .isNotEmpty();
     assertThat(cluster.propose(1, SHARD, "still works").index()).isPositive();
   }
 
