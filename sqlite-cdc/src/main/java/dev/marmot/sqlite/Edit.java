@@ -83,7 +83,7 @@ public record Edit(Kind kind, List<Former> former, List<SqliteValue> newKey) {
       columns[i] =
           new Former(former.get(i).column(), SqliteValue.Null.NULL, former.get(i).counter());
     }
-    return new Edit(kind, List.of(columns));
+    return new Edit(kind, List.of(columns), newKey);
   }
 
   /** Whether both are of one kind, and change the same columns in the same way. */

@@ -167,7 +167,8 @@ public record RowImage(
             edit.kind(),
             edit.former().stream()
                 .map(it -> new Edit.Former(it.column(), now.get(it.column()), it.counter()))
-                .toList()),
+                .toList(),
+            edit.newKey()),
         over);
   }
 

@@ -498,7 +498,7 @@ public final class Decider {
 
   /** Whether an insert updates the row that another node has inserted under its key. */
   private boolean isUpdate(RowImage insert, RowImage earlier) {
-    return ((insert.reusesKey() && correction(insert).isEmpty())
+    return ((insert.reusesKey() && !hasLeft(insert) && correction(insert).isEmpty())
             || target.overwrites(insert.table()))
         && !history.hasMoved(earlier)
         && !history.isMisplaced(earlier);
@@ -529,17 +529,18 @@ public final class Decider {
   /** The first change of a key wins over a later one, and any change of it over a delete. */
   private Change changeKey(RowImage formerKey, Resolution arrived, boolean taken) {
     Resolution left = locate(formerKey);
+    RowImage insert = formerKey.over() ? arrived.sent().unseeing() : arrived.sent();
     boolean vacated =
         Objects.requireNonNull(sent.get(formerKey.keyHash())).tombstone()
             && left.sent().keyHash() == formerKey.keyHash();
     Change change;
     if (left.effect() != Effect.DROPPED && !Outcomes.ordered(left).tombstone()) {
-      Optional<Change> merged = mergeMoved(arrived.sent(), left);
+      Optional<Change> merged = mergeMoved(insert, left);
       change = merged.orElseGet(() -> add(left, arrived.sent().content()));
       outcomes.add(merged.isPresent() ? left.withoutLosses() : left, Optional.of(change), vacated);
     } else {
       outcomes.ignored(left);
-      change = changeKeyLate(left, arrived);
+      change = changeKeyLate(left, arrived, insert);
       if (vacated && Outcomes.ordered(left).tombstone()) {
         outcomes.returned(left, change);
       }
@@ -588,19 +589,19 @@ public final class Decider {
    * The row had left its former key already. If an application has deleted it, it comes back as a
    * new row.
    */
-  private Change changeKeyLate(Resolution left, Resolution arrived) {
+  private Change changeKeyLate(Resolution left, Resolution arrived, RowImage insert) {
     RowImage row = arrived.sent().content();
     Optional<RowEvent> gone = departure(left);
     Optional<RowImage> first =
         gone.flatMap(history::successor).filter(it -> !ordered(tx, tx.row(it)).tombstone());
     if (first.filter(it -> it.keyHash() == row.keyHash()).isPresent()) {
       outcomes.joins(row);
-      return mergeMoved(arrived.sent(), arrived).orElseGet(() -> add(arrived, row));
+      return mergeMoved(insert, arrived).orElseGet(() -> add(arrived, row));
     }
     Change change = draft.fit().add(row.keyOnly(), row, Change.Source.WRITE);
     gone.ifPresent(it -> draft.departed(change, it));
     if (first.isPresent()) {
-      gone.flatMap(this::successor).ifPresent(it -> mergeValues(arrived.sent(), it));
+      gone.flatMap(this::successor).ifPresent(it -> mergeValues(insert, it));
       draft.displace(change, window.originOf(first.get()), first.map(Conflict::absorbing));
     } else if (gone.filter(history::isRemoved).isPresent() || isForgotten(left.sent())) {
       draft.displace(change, 0, Optional.empty());

@@ -65,7 +65,8 @@ final class OtherKeys {
     return tx.merging()
         .groups(tx.row(insert))
         .map(it -> it.diff(RowPatches.before(insert).values(), insert.values()))
-        .map(edit -> RowPatches.part(insert.edited(edit, false), known::contains));
+        .map(edit -> RowPatches.part(insert.edited(edit, false), known::contains))
+        .map(patch -> insert.over() ? patch.unseeing() : patch);
   }
 
   /** Resolves a write as concurrent with a stored row, whatever key the write has. */

@@ -215,7 +215,7 @@ public final class ImageFit {
         }
       }
     }
-    return new Edit(image.edit().kind(), fitted);
+    return new Edit(image.edit().kind(), fitted, image.edit().newKey());
   }
 
   /** A fitted image with the values of another one in the columns that its writer did not know. */
