@@ -661,6 +661,12 @@ public final class MergeTarget {
     in.open().run("log a conflict", () -> in.kept().conflicts().replace(key, conflict));
   }
 
+  /** Adds to the conflict log, although another row has an entry with the same key and reason. */
+  public void logBeside(Conflict conflict) {
+    RowKey key = tx.key(conflict.losing());
+    in.open().run("log a conflict", () -> in.kept().conflicts().addBeside(key, conflict));
+  }
+
   /**
    * Logs a pending row, before the entry's position: there all nodes log the ordered row, which can
    * be this node's as well.

@@ -143,7 +143,18 @@ final class DecidedRows {
     } else {
       decision = log.find(applying.position(), number);
     }
-    decision.conflicts().forEach(this::log);
+    // Where rows change their keys, several can lose under one key.
+    Map<List<Object>, RowImage> logged = scratch.map();
+    for (Conflict entry : decision.conflicts()) {
+      RowImage row = entry.losing();
+
+      List<Object> identity = List.of(row.keyHash(), entry.reason(), entry.losingOrigin());
+      if (logged.computeIfAbsent(identity, _ -> row).values().equals(row.values())) {
+        log(entry);
+      } else {
+        target().logBeside(entry);
+      }
+    }
     decision.notUndone().forEach(target()::notUndone);
   }
 

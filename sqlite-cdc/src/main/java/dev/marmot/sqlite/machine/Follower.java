@@ -70,6 +70,9 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
                     .flatMap(List::stream)
                     .filter(it -> !undisturbed && !it.edit().newKey().isEmpty())
                     .map(it -> tx.under(it, it.edit().newKey()).keyHash()));
+    if (!newKeys.isEmpty()) {
+      relink(applying.own() ? List.of() : sent, decision);
+    }
     List<RowImage> plain = scratch().list();
     List<RowImage> ordered = scratch().list();
     for (RowImage image : sent) {
@@ -103,6 +106,36 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
       new PlainWrites(tx).write(page.stream().map(tx::row).toList(), applying.changes().origin());
     }
     writeArrived(ordered, applying.position());
+  }
+
+  /** A deferred change of key leads to the key that its row gets now. Call before that arrives. */
+  private void relink(List<RowImage> sent, Decision decision) {
+    if (!target().deferrals().mayExist()) {
+      return;
+    }
+    Map<Long, RowImage> now = scratch().byKey(sent);
+    decision.kept().forEach(it -> now.remove(it.keyHash()));
+    decision.merged().stream()
+        .filter(it -> it.edit().replaces())
+        .forEach(it -> now.put(it.keyHash(), it));
+    decision.derived().forEach(it -> now.put(it.keyHash(), it));
+    for (RowImage left : deferred()) {
+      Edit edit = left.edit();
+      RowImage next =
+          edit.newKey().isEmpty() ? null : now.get(tx.under(left, edit.newKey()).keyHash());
+      if (next != null && !next.edit().newKey().isEmpty()) {
+        ReplicaRow row =
+            tx.row(
+                left.edited(new Edit(edit.kind(), List.of(), next.edit().newKey()), left.over()));
+        target().deferrals().shadow(row, seen(row));
+      }
+    }
+  }
+
+  private Optional<RowImage> seen(ReplicaRow row) {
+    return row.pending().isPresent()
+        ? target().seen(row)
+        : Optional.of(row.stored().orElse(row.image().keyOnly()));
   }
 
   /**
@@ -189,7 +222,7 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
   /** Leaves the row to the next {@link #retry}, unless a pending row has to take it in. */
   private boolean keepDeferred(ReplicaRow row) {
     if (row.pending().isEmpty()) {
-      target().deferrals().shadow(row, Optional.of(row.stored().orElse(row.image().keyOnly())));
+      target().deferrals().shadow(row, seen(row));
     }
     return row.pending().isEmpty();
   }

@@ -90,7 +90,7 @@ final class OtherKeys {
     return underEachKey(stored, hash -> times.unseen(hashed(stored, hash)));
   }
 
-  /** The newest write of each column, under any key that the row has had unseen. */
+  /** The newest write of each column, under any key that the row has had meanwhile. */
   private Map<Integer, Write> underEachKey(
       RowImage stored, LongFunction<Map<Integer, Write>> writes) {
     Map<Integer, Write> newest = new HashMap<>();

@@ -127,7 +127,7 @@ final class Outcomes {
     Stream.concat(sent.values().stream(), redirected.stream())
         .filter(it -> !draft.isRescued(it.image()))
         .forEach(this::logLosses);
-    logEntries();
+    draft.entries().forEach(conflicts::add);
     return new Decision(
         merged,
         kept,
@@ -135,29 +135,6 @@ final class Outcomes {
         outdated,
         conflicts,
         draft.notUndone());
-  }
-
-  /**
-   * A key has one entry for each reason. Where a change to that key is undone, the row that keeps
-   * it logs its own undone values as overwritten.
-   */
-  private void logEntries() {
-    Set<Long> claimed =
-        scratch.set(
-            draft
-                .entries()
-                .filter(it -> it.reason() == Reason.UNDONE && it.lostColumns().isEmpty())
-                .map(it -> it.losing().keyHash()));
-    draft
-        .entries()
-        .forEach(
-            entry -> {
-              boolean yields =
-                  entry.reason() == Reason.UNDONE
-                      && !entry.lostColumns().isEmpty()
-                      && claimed.contains(entry.losing().keyHash());
-              conflicts.add(yields ? entry.with(entry.losing(), Reason.OVERWRITTEN) : entry);
-            });
   }
 
   private static RowImage asPatch(RowImage now, RowImage before) {

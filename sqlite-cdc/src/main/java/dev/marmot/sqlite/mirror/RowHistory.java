@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongFunction;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -335,6 +336,10 @@ public final class RowHistory {
 
   /** The events by which a stored row has got its key and references, the newest first. */
   List<RowEvent> steps(RowImage row) {
+    return steps(row, this::isUnseen);
+  }
+
+  private List<RowEvent> steps(RowImage row, Predicate<RowEvent> wanted) {
     List<RowEvent> steps = new ArrayList<>();
     long hash = row.keyHash();
     long before = Long.MAX_VALUE;
@@ -345,7 +350,7 @@ public final class RowHistory {
       boolean counts =
           event.kind() == RowEvent.Kind.CHANGED
               || (event.kind() == RowEvent.Kind.CORRECTED && arrives);
-      if (event.id() >= before || !counts || isMark(event) || !isUnseen(event)) {
+      if (event.id() >= before || !counts || isMark(event) || !wanted.test(event)) {
         continue;
       }
       if (!arrives) {
@@ -368,12 +373,12 @@ public final class RowHistory {
     }
   }
 
-  /** The present key of a stored row, and then those that it has left unseen. */
+  /** The present key of a stored row, and then those that it has left since the origin's base. */
   List<Stay> stays(RowImage row) {
     List<Stay> stays = new ArrayList<>(1);
     Stay stay = new Stay(row.keyHash(), 0, Long.MAX_VALUE);
-    for (RowEvent step : steps(row)) {
-      if (!step.kind().isOfOrigin() && Change.moves(step.before(), step.after())) {
+    for (RowEvent step : steps(row, it -> it.position() >= start && !it.kind().isOfOrigin())) {
+      if (Change.moves(step.before(), step.after())) {
         stays.add(new Stay(stay.keyHash(), step.position(), stay.before()));
         stay = new Stay(step.before().keyHash(), 0, step.position());
       }

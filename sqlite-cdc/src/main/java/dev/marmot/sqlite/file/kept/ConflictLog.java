@@ -190,11 +190,18 @@ public final class ConflictLog implements AutoCloseable {
    */
   public void add(RowKey key, Conflict conflict) throws SQLException {
 
-    long position = conflict.position();
     // The change sets of one position can orphan several rows under one key.
-    while (!insert(key, conflict, position)
-        && conflict.reason() == Conflict.Reason.ORPHANED
-        && !hasImage(conflict, position)) {
+    if (conflict.reason() == Conflict.Reason.ORPHANED) {
+      addBeside(key, conflict);
+    } else {
+      var unused = insert(key, conflict, conflict.position());
+    }
+  }
+
+  /** The same, but at the nearest earlier position if another row's entry has its identity. */
+  public void addBeside(RowKey key, Conflict conflict) throws SQLException {
+    long position = conflict.position();
+    while (!insert(key, conflict, position) && !hasImage(conflict, position)) {
       position--;
     }
   }
