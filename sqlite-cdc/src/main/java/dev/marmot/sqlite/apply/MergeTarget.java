@@ -38,6 +38,7 @@ import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.LongPredicate;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -292,13 +293,18 @@ public final class MergeTarget {
         .orElse(List.of());
   }
 
-  /** Whether this transaction's schema change has made a column of a collision UNIQUE. */
+  /** Whether a collision may be in an index that this transaction's schema change has made. */
   public boolean isNewlyUnique(Constraints.Collision collision) {
     TableShape shape = collision.other().shape();
-    Set<String> names =
-        in.side().migration().map(it -> it.newlyUnique(NameIds.table(shape))).orElse(Set.of());
-    return collision.columns().stream()
-        .anyMatch(it -> names.contains(Sql.fold(shape.columns().get(it))));
+    return in.side().migration().stream()
+        .flatMap(it -> it.newlyUnique(NameIds.table(shape)).stream())
+        .map(
+            words ->
+                IntStream.range(0, shape.columns().size())
+                    .filter(it -> words.contains(Sql.fold(shape.columns().get(it))))
+                    .boxed()
+                    .toList())
+        .anyMatch(columns -> !columns.isEmpty() && collision.columns().containsAll(columns));
   }
 
   /** The present entry has moved the ordered row away from this key. */

@@ -59,8 +59,8 @@ record MigrationState(
     return was != null && is != null && !is.hasChecksOf(was);
   }
 
-  /** The folded words of the UNIQUE constraints and indexes that a table has gained. */
-  Set<String> newlyUnique(long table) {
+  /** The folded words of each UNIQUE constraint or index that a table has gained. */
+  List<Set<String>> newlyUnique(long table) {
     return UniqueRules.wordsOfNew(table, backfill.before(), backfill.after());
   }
 

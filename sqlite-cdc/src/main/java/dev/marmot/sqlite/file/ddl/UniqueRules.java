@@ -21,12 +21,12 @@ public final class UniqueRules {
     return text.withoutUnique(definition -> !old.contains(rule(definition, table, text)));
   }
 
-  /** The folded words of a table's new UNIQUE constraints and indexes, among them its columns. */
-  public static Set<String> wordsOfNew(long id, FileSchema before, FileSchema after) {
+  /** The folded words of each new UNIQUE constraint or index of a table, among them its columns. */
+  public static List<Set<String>> wordsOfNew(long id, FileSchema before, FileSchema after) {
     MigratedTable was = before.tables().get(id);
     MigratedTable table = after.tables().get(id);
     if (was == null || table == null) {
-      return Set.of();
+      return List.of();
     }
     Set<List<String>> old = of(was);
     TableText text = TableText.parse(table.sql());
@@ -41,8 +41,16 @@ public final class UniqueRules {
             .map(it -> SqlTokens.of(it.sql()));
     return Stream.concat(constraints, indexes)
         .filter(it -> it.stream().anyMatch(UniqueRules::isUnique))
-        .flatMap(List::stream)
+        .map(UniqueRules::words)
+        .toList();
+  }
+
+  /** Without the names of an index and its table. */
+  private static Set<String> words(List<Token> rule) {
+    boolean index = rule.getFirst().is("CREATE");
+    return rule.stream()
         .map(token -> Sql.fold(token.value()))
+        .dropWhile(word -> index && !word.equals("("))
         .collect(Collectors.toSet());
   }
 
