@@ -293,8 +293,8 @@ public final class MergeTarget {
         .orElse(List.of());
   }
 
-  /** Whether a collision may be in an index that this transaction's schema change has made. */
-  public boolean isNewlyUnique(Constraints.Collision collision) {
+  /** How many indexes that this transaction's schema change has made may have a collision. */
+  public long newIndexes(Constraints.Collision collision) {
     TableShape shape = collision.other().shape();
     return in.side().migration().stream()
         .flatMap(it -> it.newlyUnique(NameIds.table(shape)).stream())
@@ -304,7 +304,8 @@ public final class MergeTarget {
                     .filter(it -> words.contains(Sql.fold(shape.columns().get(it))))
                     .boxed()
                     .toList())
-        .anyMatch(columns -> !columns.isEmpty() && collision.columns().containsAll(columns));
+        .filter(columns -> !columns.isEmpty() && collision.columns().containsAll(columns))
+        .count();
   }
 
   /** The present entry has moved the ordered row away from this key. */

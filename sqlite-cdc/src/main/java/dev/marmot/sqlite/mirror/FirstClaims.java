@@ -12,6 +12,7 @@ import dev.marmot.sqlite.apply.Constraints.Collision;
 import dev.marmot.sqlite.apply.MergeTarget;
 import dev.marmot.sqlite.apply.ReplicaRow;
 import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -92,7 +93,16 @@ record FirstClaims(
    * not, so {@link Corrections} finds another one for the row in its way.
    */
   private boolean isMigrated(Change change, Collision collision) {
-    return !change.isNew() && change.claims(collision) && tx.merging().isNewlyUnique(collision);
+    MergeTarget target = tx.merging();
+    if (change.isNew() || !change.claims(collision) || target.newIndexes(collision) == 0) {
+      return false;
+    }
+    // A claim that an older index refuses too is an ordinary one.
+    List<Collision> all =
+        target.constraints().collisions(change.row()).stream()
+            .filter(it -> it.other().keyHash() == collision.other().keyHash())
+            .toList();
+    return all.stream().allMatch(it -> Collections.frequency(all, it) <= target.newIndexes(it));
   }
 
   /** The key of the row that has got the additions of a duplicate, which then loses nothing. */
