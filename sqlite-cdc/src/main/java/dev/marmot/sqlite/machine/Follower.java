@@ -414,6 +414,7 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
     List<RowImage> ordered = scratch().rows();
     for (RowImage key : target().deferrals().keys()) {
       ReplicaRow row = tx.row(key);
+      row.unhold(); // a new constraint may have refused the former version
       row.hidden().ifPresentOrElse(ordered::add, () -> target().deferrals().remove(row));
     }
     return ordered;

@@ -46,6 +46,10 @@ record KeptRowRules(ApplyTransaction tx) {
       row.unhold();
       return true;
     }
+    if (tx.merging().deferrals().contains(row)) {
+      row.unhold(); // a new constraint has refused the version that the deferred row replaces
+      return true;
+    }
     List<ReplicaRow> colliders = row.colliders();
     if (colliders.stream()
         .anyMatch(

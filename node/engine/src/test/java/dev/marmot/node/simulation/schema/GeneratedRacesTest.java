@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Races over generated schemas. {@code -Dfrom} and {@code -Dcount}, or {@code -Dseeds=4,9}, choose
@@ -34,10 +35,14 @@ final class GeneratedRacesTest {
 
   @TempDir Path directory;
 
-  /** A snapshot hides from the history that an insert has not seen the row under its key. */
-  @Test
-  void insertOverADeferredRow_isALaterClaim() throws SQLException {
-    try (RaceTrial trial = new RaceTrial(directory, 207, Set.of())) {
+  /**
+   * Races that no script can play. In 207, a snapshot hides from the history that an insert has not
+   * seen the row under its key. In 2451, a new index refuses the former version of a deferred row.
+   */
+  @ParameterizedTest
+  @ValueSource(longs = {207, 2451})
+  void rareRace_endsWell(long seed) throws SQLException {
+    try (RaceTrial trial = new RaceTrial(directory, seed, Set.of())) {
       for (int i = 0; i < 20; i++) {
         assertThatCode(trial::race).doesNotThrowAnyException();
       }
