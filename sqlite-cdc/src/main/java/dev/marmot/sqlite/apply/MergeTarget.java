@@ -463,6 +463,12 @@ public final class MergeTarget {
     return recall(row, rows -> rows.newKey(row.image(), row.stored().isEmpty()));
   }
 
+  /** Whether there is such a key, also for a row that this transaction has just put here. */
+  public boolean hasLeft(ReplicaRow row) {
+    return newKey(row).isPresent()
+        || recall(row, rows -> rows.isLeft(row.image(), covered)).orElse(false);
+  }
+
   /** Whether the newest pending write is an UPDATE; a row that is gone has then got another key. */
   public boolean wasUpdatedLast(ReplicaRow row) {
     return recall(row, rows -> rows.wasUpdatedLast(row.image())).orElse(false);

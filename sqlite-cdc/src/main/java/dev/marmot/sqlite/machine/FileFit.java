@@ -130,7 +130,7 @@ final class FileFit implements Fit.Rules {
     boolean hasLeft = !row.image().edit().newKey().isEmpty();
     if (row.image().over()
         || hasLeft
-        || target.newKey(row).isPresent()
+        || target.hasLeft(row)
         || (local.tombstone()
             ? ordered.tombstone() || target.wasUpdatedLast(row)
             : local.values().size() < local.shape().columns().size())) {
@@ -327,8 +327,7 @@ final class FileFit implements Fit.Rules {
     }
     ReplicaRow row = tx.row(parent.get());
     return !mayDiffer(parent.get())
-        || (!(row.pending().isPresent()
-                && (target.reinserts(row) || target.newKey(row).isPresent()))
+        || (!(row.pending().isPresent() && (target.reinserts(row) || target.hasLeft(row)))
             && ordered(parent.get())
                 .map(it -> !it.edit().replaces() && reference.names(values, it))
                 .orElse(true));

@@ -445,6 +445,11 @@ final class KeyHistory {
     return moved > seq;
   }
 
+  /** The same after the change sets up to this change log row. */
+  boolean isLeftAfter(long maxSeq) {
+    return wasLeftAfter(covered(maxSeq));
+  }
+
   /**
    * Whether a write is part of the local row, and the change sets up to a change log row lack it.
    */

@@ -211,6 +211,11 @@ public final class RememberedRows {
                 || (!existed && history.insertsAfter(maxSeq)));
   }
 
+  /** Whether a row leaves the key after the change sets up to a change log row. */
+  public Optional<Boolean> isLeft(RowImage row, long maxSeq) throws SQLException {
+    return ask(row, history -> history.isLeftAfter(maxSeq));
+  }
+
   /** See {@link PendingVersions#newKey}. */
   public Optional<List<SqliteValue>> newKey(RowImage row, boolean vacant) throws SQLException {
     return ask(

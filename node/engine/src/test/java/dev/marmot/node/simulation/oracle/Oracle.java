@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -46,6 +47,9 @@ final class Oracle {
   private final Contents actual;
   private final Map<String, List<LoggedRow>> logged;
   private final List<Commit> survivors;
+
+  /** The rows that a stale sweep has not deleted. */
+  private final Set<String> swept = new HashSet<>();
 
   /**
    * @param plain has the rows with which the round began
@@ -181,6 +185,7 @@ final class Oracle {
             .filter(row -> round.did(Commit.Action.UPDATE, row) && round.writers(row).count() > 1)
             .toList();
     if (round.hasLagged() && lost.size() >= SWEPT_ROWS && !kept.isEmpty()) {
+      swept.addAll(kept);
       plain.execute(
           "CREATE TEMP TRIGGER keep_%1$s BEFORE DELETE ON %1$s WHEN old.token IN ('%2$s') BEGIN SELECT RAISE(IGNORE); END"
               .formatted(table, String.join("','", kept)));
@@ -213,13 +218,22 @@ final class Oracle {
     } else {
       expected.forEach(
           (column, value) -> {
-            if (!value.equals(found.get(column))) {
+            if (!value.equals(found.get(column)) && !isDeletedWith(row, value)) {
               String detail =
                   "%s is %s, on a plain file %s".formatted(column, found.get(column), value);
               findings.add(new Finding(kind(table + "." + column, row, value), table, row, detail));
             }
           });
     }
+  }
+
+  /** A sweep's own node may have deleted a value with its row before it could send that value. */
+  private boolean isDeletedWith(String row, String value) {
+    return swept.contains(row)
+        && round.commits.stream()
+            .filter(it -> it.actions().contains(Commit.Action.DELETE) && it.names(row))
+            .flatMap(delete -> round.of(delete.node()))
+            .anyMatch(it -> it.values().contains(value));
   }
 
   private Kind kind(String column, String row, String lost) {
