@@ -196,8 +196,6 @@ public record ProtocolRules(
     CAPTURE_AFTER_PARTS,
     /** The oldest transactions of a backlog travel alone only if no later one has their keys. */
     PREFIX_IS_UNTOUCHED,
-    /** And only if no part has gone before them. */
-    NO_PREFIX_AFTER_PART,
     /** An entry with too many keys to remember makes the node forget all earlier writers. */
     OVERFLOW_FORGETS_WRITERS;
 

@@ -320,8 +320,8 @@ public final class CaptureSide implements AutoCloseable {
 
   private Optional<Captured> read(LogTail tail, CaptureLimits limits, Moment at)
       throws SQLException {
-    boolean decidedAsOne = limits.joinsParts() && beforeImages.isActive() && !at.allParts();
-    large = decidedAsOne && !tail.fits();
+    boolean joined = limits.joinsParts() && !at.allParts();
+    large = joined && !tail.fits();
     if (large) {
       return Optional.empty();
     }
@@ -332,7 +332,7 @@ public final class CaptureSide implements AutoCloseable {
 
     TailRows rows = new TailRows(tail, kept ? keptAway : null, keys.begin(), heldBack.any());
     TailRows.Part part = rows.next(limits);
-    large = decidedAsOne && part.cut();
+    large = joined && part.cut();
     if (large) {
       return Optional.empty();
     }

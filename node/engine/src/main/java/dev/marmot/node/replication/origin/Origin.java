@@ -222,9 +222,14 @@ public final class Origin {
     }
   }
 
+  private boolean isBetweenParts() {
+    return continuing || flight.awaitsParts();
+  }
+
   private long captureAt() {
-    boolean betweenParts = continuing || splitting || flight.awaitsParts();
-    return betweenParts ? gatherUntil : gatherUntil + options.backoffMillis(flight.all().size());
+    return isBetweenParts() || splitting
+        ? gatherUntil
+        : gatherUntil + options.backoffMillis(flight.all().size());
   }
 
   /** Takes one change set from the file; false when there is nothing to take or no room for it. */
@@ -235,7 +240,7 @@ public final class Origin {
     LastApplied last = state.lastOf(self);
     boolean after = isOfFile(last, state) && rules.keep(Rule.CAPTURE_AFTER_MAX_SEQ);
     long from = Math.max(capturedSeq, after ? last.maxSeq() : 0);
-    boolean betweenParts = continuing || flight.awaitsParts();
+    boolean betweenParts = isBetweenParts();
     Fence fence = betweenParts ? null : fences.poll(); // it would count as the last part
     if (fence != null) {
       sendEmpty(Record.newBuilder().setFence(fence), from, state);
@@ -255,21 +260,14 @@ public final class Origin {
       announced.ifPresent(it -> sendEmpty(Record.newBuilder().setWatermark(it), from, state));
       return announced.isPresent();
     }
-    if (flight.underWay() > 0
-        && !continuing
-        && !flight.awaitsParts()
-        && waiting < options.gatherRows()) {
+    if (flight.underWay() > 0 && !betweenParts && waiting < options.gatherRows()) {
       return false;
     }
     Optional<CapturedChanges> captured = store.capture(from, limits(from));
     if (captured.isEmpty()) {
       return large.forget();
     }
-    // An entry's schema changes precede all its rows, so only its first part can bring one.
-    if (flight.awaitsParts() && hasSchemaChange(captured.get())) {
-      flight.endParts();
-      return false; // it is captured again
-    }
+
     boolean standby = !state.writers().mayWrite(self) && rules.keep(Rule.STANDBY_SENDS_NOTHING);
     withholds = standby && captured.get().hasCommits();
     if (withholds) {
@@ -298,16 +296,14 @@ public final class Origin {
     return last.file() == state.file() || !rules.keep(Rule.FILE_IDENTITY);
   }
 
-  /** A part has rows as later transactions left them, so the rest of the log must follow it. */
   private CaptureLimits limits(long from) {
     CaptureLimits split = large.limits(from);
     if (!joins()) {
       return split;
     }
-    boolean behindPart =
-        (flight.awaitsParts() || splitting) && rules.keep(Rule.NO_PREFIX_AFTER_PART);
+
     Prefix prefix = rules.keep(Rule.PREFIX_IS_UNTOUCHED) ? Prefix.UNTOUCHED : Prefix.ANY;
-    return options.limits().orAll().orPrefix(behindPart ? Prefix.NEVER : prefix);
+    return options.limits().orAll().orPrefix(prefix);
   }
 
   private void send(CapturedChanges taken, boolean standby, ReplicaState state, long now) {
@@ -350,11 +346,6 @@ public final class Origin {
   /** Whether parts share an entry now. A primary's do not once their entry has ended early. */
   private boolean joins() {
     return options.whole() && (flight.awaitsParts() || !continuing);
-  }
-
-  private boolean hasSchemaChange(CapturedChanges captured) {
-    return captured.schema().stream()
-        .anyMatch(part -> part.getSearchIndexes().isEmpty() && isUnsent(part));
   }
 
   private CapturedChanges withoutSent(CapturedChanges captured) {

@@ -129,9 +129,11 @@ final class WholeTransactionsTest {
     }
   }
 
-  @Test
-  void schemaChangesBetweenParts_showNoPieceOfTheTransaction() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void schemaChangesBetweenParts_showNoPieceOfTheTransaction(boolean primary) throws Exception {
     try (Cluster cluster = new Cluster(1, 4 * ROWS, Set.of())) {
+      cluster.leadIf(primary);
       cluster.write(1, "UPDATE t1 SET round=1");
       for (int i = 0; i < 60; i++) {
         cluster.exchange();
@@ -173,7 +175,7 @@ final class WholeTransactionsTest {
                 case PARTS_ARE_DECIDED_AS_ONE -> shift(Set.of(rule));
                 case CAPTURE_AFTER_PARTS -> writeBehind(Set.of(rule));
                 case PREFIX_IS_UNTOUCHED -> backlogs(false, Set.of(rule));
-                case NO_PREFIX_AFTER_PART -> backlogs(true, Set.of(rule));
+
                 default -> schedule(1, Set.of(rule));
               }
             });
