@@ -103,7 +103,8 @@ final class ConcurrentRows {
   void restoreLocal(Function<ReplicaRow, Optional<RowImage>> snapshot, long covered)
       throws SQLException {
     for (RowImage key : pendingIn(migration.backfill()::widens)) {
-      snapshot.apply(tx.row(key)).ifPresent(image -> tx.row(image).backfill());
+      ReplicaRow row = tx.row(key);
+      snapshot.apply(row).filter(_ -> isSameRow(row)).ifPresent(image -> tx.row(image).backfill());
     }
     restoreAll(
         new Versions(
@@ -261,6 +262,10 @@ final class ConcurrentRows {
     }
   }
 
+  private boolean isSameRow(ReplicaRow row) {
+    return undoing().filter(it -> it.hasOtherRow(row)).isEmpty();
+  }
+
   /** Whether pending writes have given another key to the ordered row of this one. */
   private boolean hasLeft(ReplicaRow row) {
     return undoing()
@@ -361,7 +366,7 @@ final class ConcurrentRows {
 
   private RowImage filled(RowImage local, Optional<RowImage> authors) {
     return authors
-        .filter(image -> !local.tombstone())
+        .filter(_ -> !local.tombstone() && isSameRow(tx.row(local)))
         .flatMap(image -> migration.backfill().into(local, image))
         .orElse(local);
   }

@@ -469,6 +469,11 @@ public final class MergeTarget {
         || recall(row, rows -> rows.isLeft(row.image(), covered)).orElse(false);
   }
 
+  /** Whether pending writes may have put another row under the key. */
+  public boolean hasOtherRow(ReplicaRow row) {
+    return hasLeft(row) || reinserts(row);
+  }
+
   /** Whether the newest pending write is an UPDATE; a row that is gone has then got another key. */
   public boolean wasUpdatedLast(ReplicaRow row) {
     return recall(row, rows -> rows.wasUpdatedLast(row.image())).orElse(false);

@@ -327,7 +327,7 @@ final class FileFit implements Fit.Rules {
     }
     ReplicaRow row = tx.row(parent.get());
     return !mayDiffer(parent.get())
-        || (!(row.pending().isPresent() && (target.reinserts(row) || target.hasLeft(row)))
+        || (!(row.pending().isPresent() && target.hasOtherRow(row))
             && ordered(parent.get())
                 .map(it -> !it.edit().replaces() && reference.names(values, it))
                 .orElse(true));

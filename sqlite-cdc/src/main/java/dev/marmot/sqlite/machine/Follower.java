@@ -343,8 +343,7 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
   private void backfill(ReplicaRow row) {
     if (!target().addedColumns(row.image()).isEmpty()
         && !row.image().edit().replaces()
-        && !target().hasLeft(row)
-        && !target().reinserts(row)) {
+        && !target().hasOtherRow(row)) {
       row.backfill();
     }
   }

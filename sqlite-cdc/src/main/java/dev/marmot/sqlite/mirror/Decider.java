@@ -228,7 +228,13 @@ public final class Decider {
     if (replacer != null && updatedRows.outlasts(written, ordered, replacer, isPaired(image))) {
       boolean overwrites = race.overwrites() && (!written.tombstone() || isUpdatedByOther(written));
       race = new Race(true, overwrites, race.writer(), null);
-      written = ordered.tombstone() ? written.edited(Edit.WHOLE, false) : written;
+      // A column that the writer did not know must not keep the value of a row that it replaces.
+      boolean whole =
+          ordered.tombstone()
+              || (written.edit().isPatch()
+                  && !written.shape().equals(image.shape())
+                  && history.isNew(ordered));
+      written = whole ? written.edited(Edit.WHOLE, false) : written;
     }
     // Also where no other node has written it: the mirror may have undone the origin's last write.
     if (contended
