@@ -35,12 +35,15 @@ record UpdatedRows(MergeTarget target, Draft draft, RowHistory history, Applying
         && !(update.tombstone() && ordered.tombstone())
         && !update.resent()
         && !(update.edit().isPatch() && update.edit().former().isEmpty())
-        && (!ordered.tombstone()
-            || history
-                .departure(update)
-                .filter(it -> it.kind() == RowEvent.Kind.CHANGED && it.after().tombstone())
-                .filter(it -> history.successor(it).isEmpty()) // it may be back under another key
-                .isPresent());
+        && (!ordered.tombstone() || deleteOf(update).isPresent());
+  }
+
+  /** Empty if the row is back, perhaps under another key. */
+  private Optional<RowEvent> deleteOf(RowImage key) {
+    return history
+        .departure(key)
+        .filter(it -> it.kind() == RowEvent.Kind.CHANGED && it.after().tombstone())
+        .filter(it -> history.successor(it).isEmpty());
   }
 
   /** The write would double a row that has left the key, or remove an old one that has got it. */
@@ -78,6 +81,9 @@ record UpdatedRows(MergeTarget target, Draft draft, RowHistory history, Applying
           .put(
               Reason.DELETED,
               new Conflict(key, race.writer(), origin, applying.position(), Reason.DELETED));
+    } else if (!change.isNew() && !change.wanted().tombstone()) {
+      // The update has brought its row back in place of another one.
+      deleteOf(one.sent()).ifPresent(it -> draft.departed(change, it));
     }
   }
 }
