@@ -326,7 +326,9 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
                 ? sent.map(RowImage::content)
                 : afterOwn(row, sent.get(), applying.changes());
     if (sent.isEmpty()) {
-      backfill(row);
+      if (seen.filter(RowImage::tombstone).isEmpty()) {
+        backfill(row);
+      }
       // A row that does not say what was done to it may be another one, which the local row
       // replaces.
       boolean unedited = write.filter(it -> it.edit().kind() == Edit.Kind.NONE).isPresent();

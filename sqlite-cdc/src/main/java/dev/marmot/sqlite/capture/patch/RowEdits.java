@@ -153,8 +153,20 @@ public final class RowEdits {
   private void followMoves(List<RowImage> rows) throws SQLException {
     KeyMoves moves = tail.moves().read(tail.view(), this::earlier);
     for (int i = 0; i < rows.size(); i++) {
-      rows.set(i, withMovedValues(withNewKey(rows.get(i), moves), moves));
+      rows.set(i, withMovedValues(withNewKey(withoutPassedKey(rows.get(i), moves), moves), moves));
     }
+  }
+
+  /** A new row may have passed through a key that an old row has now. */
+  private RowImage withoutPassedKey(RowImage row, KeyMoves moves) throws SQLException {
+    List<SqliteValue> key = row.edit().newKey();
+    TrackedTable table =
+        key.isEmpty() ? null : versions.table(tail.view(), tail.view().number(row.table()));
+    boolean passed =
+        table != null
+            && row.edit().replaces()
+            && moves.source(table.keyHash(key)).filter(it -> it != row.keyHash()).isPresent();
+    return passed ? moved(row, row.edit().kind(), List.of()) : row;
   }
 
   /** If the row that had the key has left, a row that is there now is an insert. */
