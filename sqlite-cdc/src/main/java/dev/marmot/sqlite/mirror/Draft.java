@@ -115,6 +115,14 @@ public final class Draft {
     if (change.row().equals(step.after())) {
       notUndone.remove(change);
       entries(change).remove(Reason.ORPHANED);
+      if (change.wanted().tombstone()) { // its delete loses after all
+        log(
+            change,
+            change.former().keyOnly(),
+            Reason.DELETED,
+            window.originOf(change.former()),
+            Optional.empty());
+      }
       set(change, step.before());
     }
   }

@@ -81,7 +81,9 @@ record UpdatedRows(MergeTarget target, Draft draft, RowHistory history, Applying
           .put(
               Reason.DELETED,
               new Conflict(key, race.writer(), origin, applying.position(), Reason.DELETED));
-    } else if (!change.isNew() && !change.wanted().tombstone()) {
+    } else if (!change.isNew()
+        && !change.wanted().tombstone()
+        && !history.hasMoved(change.former())) {
       // The update has brought its row back in place of another one.
       deleteOf(one.sent()).ifPresent(it -> draft.departed(change, it));
     }
