@@ -210,13 +210,18 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
     boolean meetsDeferred = deferrals.mayExist() && ordered.stream().anyMatch(isDeferred);
     if (meetsDeferred
         && deferrals.count() > target().bound(FEW_DEFERRED)
-        && ordered.stream().allMatch(it -> it.edit().newKey().isEmpty())) {
+        && ordered.stream().noneMatch(this::mayHaveOtherKey)) {
       Stream<RowImage> due =
           ordered.stream().filter(it -> !(isDeferred.test(it) && keepDeferred(tx.row(it))));
       write(List.of(), scratch().list(due), position);
     } else {
       write(meetsDeferred ? deferred() : List.of(), ordered, position);
     }
+  }
+
+  private boolean mayHaveOtherKey(RowImage row) {
+    return !row.edit().newKey().isEmpty()
+        || (row.edit().replaces() && tx.row(row).pending().isPresent());
   }
 
   /** Leaves the row to the next {@link #retry}, unless a pending row has to take it in. */

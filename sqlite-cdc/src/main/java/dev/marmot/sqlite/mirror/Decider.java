@@ -380,7 +380,7 @@ public final class Decider {
     }
     RowImage result = one.result().content();
     boolean changes = one.effect() != Effect.DROPPED && !Change.same(result, Outcomes.ordered(one));
-    Optional<Change> change = yieldReferences(one, one.sent());
+    Optional<Change> change = yieldReferences(one);
     if (changes && change.isEmpty()) {
       change = Optional.of(add(one, result));
       updatedRows.decide(one, change.get(), gone);
@@ -391,24 +391,30 @@ public final class Decider {
   }
 
   /**
-   * A reference or referenced value that loses to a newer write counts as undone, so that the
-   * origin's other rows find their way. Empty if none loses.
-   *
-   * @param key the one that the row is to have
+   * A reference or referenced value that loses in a merge counts as undone, so that the origin's
+   * other rows find their way. Empty if none loses.
    */
-  private Optional<Change> yieldReferences(Resolution one, RowImage key) {
-    RowImage ordered = Outcomes.ordered(one);
-    if (one.losses().stream().noneMatch(outcomes::isOutdated)
-        || draft.fit().formerly(ordered).isPresent()) {
+  private Optional<Change> yieldReferences(Resolution one) {
+    return one.losses().stream()
+            .anyMatch(it -> outcomes.isOutdated(it) || it.reason() == Reason.UNDONE)
+        ? instead(one, RowPatches.apply(Outcomes.ordered(one), one.sent()))
+        : Optional.empty();
+  }
+
+  /** Empty if a merged row has the references and referenced values that its origin wanted. */
+  private Optional<Change> instead(Resolution one, RowImage wanted) {
+    RowImage result = resultUnder(one, wanted);
+    if (draft.fit().formerly(Outcomes.ordered(one)).isPresent()
+        || !history.matters(wanted, result)) {
       return Optional.empty();
     }
-    RowImage wanted = RowPatches.apply(ordered, one.sent());
-    if (!history.matters(wanted, one.result())) {
-      return Optional.empty();
-    }
-    Change change = add(one, wanted.under(key.key(), key.keyHash()));
-    draft.set(change, one.result().content().under(key.key(), key.keyHash()));
+    Change change = add(one, wanted);
+    draft.set(change, result);
     return Optional.of(checked(change));
+  }
+
+  private static RowImage resultUnder(Resolution one, RowImage key) {
+    return one.result().content().under(key.key(), key.keyHash());
   }
 
   /** A patch that changes a UNIQUE value brings its own row back instead. */
@@ -493,7 +499,7 @@ public final class Decider {
       one = resolver.outdated(one);
       row = ordered;
     }
-    Optional<Change> yielded = yieldReferences(one, row);
+    Optional<Change> yielded = yieldReferences(one);
     Change change = yielded.isPresent() ? yielded.get() : add(one, row); // REPLACE is an update
     if (taken) {
       draft.replaces(change);
@@ -567,8 +573,14 @@ public final class Decider {
       return Optional.empty();
     }
     boolean updated = contended && !RowPatches.before(patch).values().equals(ordered.values());
-    Change change =
-        updated ? merged(otherKeys.merge(patch, ordered), key) : add(found, key.content());
+    Change change;
+    if (updated) {
+      Resolution one = otherKeys.merge(patch, ordered);
+      change = instead(one, key.content()).orElseGet(() -> add(one, resultUnder(one, key)));
+      outcomes.add(one, Optional.of(change), false);
+    } else {
+      change = add(found, key.content());
+    }
     otherKeys.moved(change, patch, updated);
     return Optional.of(change);
   }
@@ -579,16 +591,13 @@ public final class Decider {
         .patchOf(insert, ordered)
         .filter(it -> !it.edit().former().isEmpty())
         .map(it -> otherKeys.merge(it, ordered))
-        .ifPresent(one -> otherKeys.redirected(merged(one, ordered), one.sent()));
-  }
-
-  /** The change of a merged row, which is to have this key. */
-  private Change merged(Resolution one, RowImage key) {
-    Change change =
-        yieldReferences(one, key)
-            .orElseGet(() -> add(one, one.result().content().under(key.key(), key.keyHash())));
-    outcomes.add(one, Optional.of(change), false);
-    return change;
+        .ifPresent(
+            one -> {
+              Change change =
+                  yieldReferences(one).orElseGet(() -> add(one, one.result().content()));
+              outcomes.add(one, Optional.of(change), false);
+              otherKeys.redirected(change, one.sent());
+            });
   }
 
   /**

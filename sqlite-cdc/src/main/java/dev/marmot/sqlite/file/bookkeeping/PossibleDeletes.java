@@ -117,10 +117,10 @@ public final class PossibleDeletes implements AutoCloseable {
             .mapToObj(it -> " AND next.k%1$d IS __marmot_change_log.k%1$d".formatted(it))
             .collect(Collectors.joining());
     return """
-      ifnull((SELECT next.tbl<0%s FROM main.__marmot_change_log AS next
+      ifnull((SELECT 1%s FROM main.__marmot_change_log AS next
       WHERE next.seq>__marmot_change_log.seq AND next.seq<=__marmot_change_log.seq+%d
-      AND next.tbl<%d AND abs(next.tbl)%%%d=%d ORDER BY next.seq LIMIT 1),0)"""
-        .formatted(sameKey, STATEMENT_ROWS, HookSql.POSSIBLE, HookSql.RESENT, table.id());
+      AND next.tbl<0 AND abs(next.tbl)%%%d=%d ORDER BY next.seq LIMIT 1),0)"""
+        .formatted(sameKey, STATEMENT_ROWS, HookSql.RESENT, table.id());
   }
 
   @Override
