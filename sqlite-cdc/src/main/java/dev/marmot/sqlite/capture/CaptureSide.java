@@ -6,6 +6,7 @@ import dev.marmot.sqlite.CapturedChanges;
 import dev.marmot.sqlite.LogRow;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.capture.LaterParts.Captured;
 import dev.marmot.sqlite.capture.patch.BeforeImages;
 import dev.marmot.sqlite.capture.patch.LogView;
@@ -48,6 +49,9 @@ public final class CaptureSide implements AutoCloseable {
 
   /** So many deferred keys take about 20 KB of an entry. */
   private static final int NAMED_KEYS = 1_000;
+
+  /** And so many about 320 KB, which still fit it. */
+  private static final int MOST_NAMED_KEYS = 21_000;
 
   private final Connection connection;
   private final BookkeepingMemory memory;
@@ -276,10 +280,7 @@ public final class CaptureSide implements AutoCloseable {
       long afterSeq, ReplicaState state, long position, long millis, boolean allParts) {}
 
   private List<RowImage> shadowed(RowImage row, boolean inserted) throws SQLException {
-    return keptAway.shadowed(
-        Objects.requireNonNull(tracker.tables().named(row.table())).rowKey(row.key()),
-        row.keyHash(),
-        inserted);
+    return keptAway.shadowed(key(row), row.keyHash(), inserted);
   }
 
   /**
@@ -393,6 +394,24 @@ public final class CaptureSide implements AutoCloseable {
     return !documents.isNeeded() && schema.isSettled() && uncertain.number(0) == 0;
   }
 
+  /** Beyond the keys that any record names, one that travels alone names those of its own rows. */
+  private DeferredKeys deferred(List<RowImage> rows, Moment at) throws SQLException {
+    DeferredKeys.Builder named = keptAway.deferred(namedKeys).toBuilder();
+    for (RowImage row : rows) {
+      if (row.over()
+          && named.hasOthersSince()
+          && !at.allParts()
+          && named.getSinceCount() < MOST_NAMED_KEYS) {
+        named.putSince(row.keyHash(), keptAway.deferredSince(key(row), at.position() + 1));
+      }
+    }
+    return named.build();
+  }
+
+  private RowKey key(RowImage row) throws SQLException {
+    return Objects.requireNonNull(tracker.tables().named(row.table())).rowKey(row.key());
+  }
+
   private CapturedChanges changes(LogTail tail, TailRows rows, TailRows.Part part, Moment at)
       throws SQLException {
     boolean complete = !part.cut() && tail.complete();
@@ -413,7 +432,7 @@ public final class CaptureSide implements AutoCloseable {
             unfinished && !kept,
             complete ? schema.checksums(tracker.known().filter(known -> exact)) : List.of(),
             keys.with(part.rows(), at.afterSeq(), part.maxSeq(), complete),
-            kept ? keptAway.deferred(namedKeys) : DeferredKeys.getDefaultInstance());
+            kept ? deferred(part.rows(), at) : DeferredKeys.getDefaultInstance());
     return indexes.addTo(changes, tracker.known(), at.afterSeq());
   }
 

@@ -16,6 +16,7 @@ import java.util.List;
  */
 public final class KeptAway implements AutoCloseable {
   private final Query deferred;
+  private final Query since;
   private final Query any;
   private final Query one;
   private final Query hidden;
@@ -24,6 +25,7 @@ public final class KeptAway implements AutoCloseable {
   public KeptAway(Connection connection) throws SQLException {
     hidden = HiddenRows.select(connection);
     deferred = new Query(connection, ParkedRows.DEFERRED);
+    since = new Query(connection, "SELECT ~origin FROM main.__marmot_parked WHERE tbl=?1 AND k=?2");
     keptOut =
         new Query(
             connection, "SELECT image FROM main.__marmot_held WHERE tbl=?1 AND k=?2 AND reason=?3");
@@ -74,6 +76,11 @@ public final class KeptAway implements AutoCloseable {
     return rows;
   }
 
+  /** The position from which on a key is deferred; that one if it is not. */
+  public long deferredSince(RowKey key, long otherwise) throws SQLException {
+    return Images.bind(since, key).number(otherwise);
+  }
+
   /** What a change set says of the deferred keys, if it names at most so many. */
   public DeferredKeys deferred(int most) throws SQLException {
     DeferredKeys.Builder keys = DeferredKeys.newBuilder();
@@ -93,6 +100,7 @@ public final class KeptAway implements AutoCloseable {
   public void close() throws SQLException {
     hidden.close();
     deferred.close();
+    since.close();
     keptOut.close();
     any.close();
     one.close();

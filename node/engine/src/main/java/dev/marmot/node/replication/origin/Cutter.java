@@ -62,7 +62,7 @@ public final class Cutter {
             id,
             captured,
             record,
-            new Room(inlineLimit, rules.chunkBytes() - inlineLimit),
+            roomBeside(captured.deferred()),
             rows -> outline.addAll(ChangeSetCodec.outlines(rows)));
     if (captured.schema().isEmpty()) {
       outlines.add(f.record(), outline);
@@ -134,6 +134,13 @@ public final class Cutter {
     InFlight f = new InFlight(id, done, captured.rows().size(), bytes);
     pieces.forEach(piece -> f.addPiece(piece.bytes(), piece.continues(), piece.shard()));
     return f;
+  }
+
+  /** Deferred keys take the room of the schema first, and then that of the rows. */
+  private Room roomBeside(DeferredKeys deferred) {
+    int taken = deferred.getSerializedSize();
+    int schemaBytes = rules.chunkBytes() - inlineLimit;
+    return new Room(inlineLimit - Math.clamp(taken - schemaBytes, 0, taken), schemaBytes - taken);
   }
 
   /**

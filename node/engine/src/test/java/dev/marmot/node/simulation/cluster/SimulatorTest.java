@@ -36,6 +36,13 @@ final class SimulatorTest {
     assertThat(second).hasSizeGreaterThan(500).isEqualTo(first);
   }
 
+  /** Its records have room for two deferred keys. */
+  @Test
+  @Tag("slow")
+  void deleteUnderManyDeferredKeys_hasSeenItsRow() {
+    assertThat(run(Mix.of(1103)).failure()).isEmpty();
+  }
+
   @Test
   @Tag("slow")
   void randomMixes_passAndCoverEveryWorkloadAndFault() {
