@@ -147,7 +147,6 @@ final class DecidedRows {
     Map<List<Object>, RowImage> logged = scratch.map();
     for (Conflict entry : decision.conflicts()) {
       RowImage row = entry.losing();
-
       List<Object> identity = List.of(row.keyHash(), entry.reason(), entry.losingOrigin());
       if (logged.computeIfAbsent(identity, _ -> row).values().equals(row.values())) {
         log(entry);

@@ -33,7 +33,7 @@ final class JoinedRows {
     this.indexes = tx.merging().scratch().map();
   }
 
-  /** The parts of earlier formats can repeat a key. */
+  /** The parts of two captures can repeat a key. */
   void add(Placed part) {
     beforeMoves = part.moved().isEmpty() ? beforeMoves : rows.size();
     for (RowImage row : part.changes().rows()) {

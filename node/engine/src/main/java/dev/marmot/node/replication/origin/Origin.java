@@ -267,7 +267,11 @@ public final class Origin {
     if (captured.isEmpty()) {
       return large.forget();
     }
-
+    // An entry's schema changes precede all its rows, so only its first part can bring one.
+    if (flight.awaitsParts() && hasSchemaChange(captured.get())) {
+      flight.endParts();
+      return false; // it is captured again
+    }
     boolean standby = !state.writers().mayWrite(self) && rules.keep(Rule.STANDBY_SENDS_NOTHING);
     withholds = standby && captured.get().hasCommits();
     if (withholds) {
@@ -296,14 +300,18 @@ public final class Origin {
     return last.file() == state.file() || !rules.keep(Rule.FILE_IDENTITY);
   }
 
+  /**
+   * If sending a part fails, the rest is captured anew. The parts so far have rows as later
+   * transactions left them, so all of the log must follow.
+   */
   private CaptureLimits limits(long from) {
     CaptureLimits split = large.limits(from);
     if (!joins()) {
       return split;
     }
-
+    boolean behindPart = flight.awaitsParts() || splitting;
     Prefix prefix = rules.keep(Rule.PREFIX_IS_UNTOUCHED) ? Prefix.UNTOUCHED : Prefix.ANY;
-    return options.limits().orAll().orPrefix(prefix);
+    return options.limits().orAll().orPrefix(behindPart ? Prefix.NEVER : prefix);
   }
 
   private void send(CapturedChanges taken, boolean standby, ReplicaState state, long now) {
@@ -346,6 +354,11 @@ public final class Origin {
   /** Whether parts share an entry now. A primary's do not once their entry has ended early. */
   private boolean joins() {
     return options.whole() && (flight.awaitsParts() || !continuing);
+  }
+
+  private boolean hasSchemaChange(CapturedChanges captured) {
+    return captured.schema().stream()
+        .anyMatch(part -> part.getSearchIndexes().isEmpty() && isUnsent(part));
   }
 
   private CapturedChanges withoutSent(CapturedChanges captured) {
