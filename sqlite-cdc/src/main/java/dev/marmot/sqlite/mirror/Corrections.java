@@ -57,7 +57,13 @@ public final class Corrections {
 
   private final Set<Change> fixed = new HashSet<>();
 
-  /** The earlier versions of a row, the newest first; a tombstone if it is new. */
+  /** Those that have pushed out others to return to an earlier version. */
+  private final Set<Change> pushing = new HashSet<>();
+
+  /**
+   * The earlier versions of a row, the newest first; a tombstone if it is new, or the author has
+   * deleted it.
+   */
   private interface Earlier {
     List<RowImage> before(RowImage row);
   }
@@ -82,6 +88,7 @@ public final class Corrections {
                 .filter(row -> !changes.unfinished() || isUnseen(row.keyHash()))
                 .toList()
             : List.of();
+
     if (refused.isEmpty() && incomplete.isEmpty()) {
       return Decision.NONE;
     }
@@ -98,7 +105,7 @@ public final class Corrections {
             version = RowPatches.apply(version, tx.row(inverse).image());
             versions.add(version);
           }
-          if (history.isNew(row)) {
+          if (history.isNew(row) || history.isKeptAgainstDelete(row)) {
             versions.add(row.keyOnly());
           }
           return versions;
@@ -172,6 +179,7 @@ public final class Corrections {
       return;
     }
     List<RowImage> earlier = versions.before(row);
+
     if (earlier.stream().anyMatch(RowImage::tombstone) && isRefused(row)) {
       removeNew(change, row);
       return;
@@ -182,12 +190,8 @@ public final class Corrections {
             .map(it -> draft.groups(row).validPart(row, it, this::isRefused))
             .toList();
     Optional<RowImage> part = parts.stream().filter(it -> !isRefused(it)).findFirst();
-    if (part.isEmpty() && !parts.isEmpty()) {
-      fixed.add(change);
-      part =
-          Optional.of(parts.get(parts.size() - 1))
-              .filter(it -> push(it, versions, other -> true))
-              .map(it -> draft.groups(row).validPart(row, it, this::isRefused));
+    if (part.isEmpty()) {
+      part = makeRoom(change, row, parts.isEmpty() ? row : parts.getLast(), versions);
     }
     Optional<RowImage> back =
         part.filter(it -> !isRefused(it)).isEmpty() ? underFormerKey(row) : Optional.empty();
@@ -205,6 +209,21 @@ public final class Corrections {
       draft.warn(change, Reason.UNDONE);
     }
     write(change, next);
+  }
+
+  /**
+   * Pushes out the rows that keep a row from its oldest version. The first time, it still keeps the
+   * newer values that fit then. Those rows may need them, so the second time is final.
+   */
+  private Optional<RowImage> makeRoom(
+      Change change, RowImage row, RowImage oldest, Earlier versions) {
+    boolean last = !pushing.add(change);
+    if (last) {
+      fixed.add(change);
+    }
+    return Optional.of(oldest)
+        .filter(it -> push(it, versions, _ -> true))
+        .map(it -> last ? it : draft.groups(row).validPart(row, it, this::isRefused));
   }
 
   /** The row under a key that it has had, if it fits there. */

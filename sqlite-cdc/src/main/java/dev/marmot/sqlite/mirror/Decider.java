@@ -146,7 +146,13 @@ public final class Decider {
                     && draft.fit().under(it.image()).isEmpty())
         .filter(it -> it.stored().isEmpty())
         .forEach(ReplicaRow::delete); // the feed learns that the key was used
-    return contended ? outcomes.decision() : Decision.NONE;
+    if (!contended) {
+      return Decision.NONE;
+    }
+    Decision decision = outcomes.decision();
+    new EarlierValues(tx)
+        .keepOutdated(applying, decision.conflicts().stream().filter(outcomes::isOutdated));
+    return decision;
   }
 
   /** The row that an insert replaces may no longer be under that key. */

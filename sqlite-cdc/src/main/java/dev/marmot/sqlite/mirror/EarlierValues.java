@@ -1,6 +1,7 @@
 package dev.marmot.sqlite.mirror;
 
 import dev.marmot.sqlite.ChangeSet;
+import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
@@ -90,6 +91,37 @@ public record EarlierValues(ApplyTransaction tx) {
     target().scratch().pages(inverses).forEach(page -> add(applying, page));
   }
 
+  /**
+   * Keeps the values that have lost to newer ones, for their own file alone. Its next migration may
+   * rely on them.
+   */
+  void keepOutdated(Applying applying, Stream<Conflict> entries) {
+    List<RowImage> patches = target().scratch().rows();
+    entries
+        .map(Conflict::losing)
+        .filter(it -> it.edit().isPatch())
+        .forEach(
+            lost -> {
+              List<Edit.Former> values =
+                  lost.edit().former().stream()
+                      .map(
+                          it -> new Edit.Former(it.column(), lost.values().get(it.column()), false))
+                      .toList();
+              patches.add(
+                  inverse(lost.edited(new Edit(Edit.Kind.PATCH, values), false))
+                      .under(lost.key(), outdated(lost.keyHash(), applying.changes().file())));
+            });
+    target()
+        .scratch()
+        .pages(patches)
+        .forEach(page -> target().decisions().addInverses(applying.position(), 0, page));
+  }
+
+  /** Stands for a key in a file's outdated writes. It is its own inverse. */
+  private static long outdated(long keyHash, long file) {
+    return keyHash ^ file;
+  }
+
   private boolean isSeed(Applying applying, RowImage row) {
     return !applying.changes().schema().isEmpty()
         && RepeatedSeeds.isSeed(row)
@@ -170,11 +202,19 @@ public record EarlierValues(ApplyTransaction tx) {
 
   /**
    * For a row, the patches that undo the updates which an origin had not seen, the newest first.
+   * Its own outdated writes follow, so that the row ends as it is in that file.
    */
   Function<RowImage, List<RowImage>> unseenBy(
       ChangeSet changes, long windowStart, RowHistory history) {
     long oldest = Math.max(windowStart, changes.shownOfAll() + 1);
-    return find(oldest, changes.file(), history, changes::shownOrOthers);
+    return find(
+        oldest,
+        changes.file(),
+        history,
+        hash ->
+            Math.min(
+                changes.shownOrOthers(hash),
+                changes.shownOrOthers(outdated(hash, changes.file()))));
   }
 
   /** The keys that each migration has inserted which an origin had not seen, the oldest first. */
@@ -216,11 +256,17 @@ public record EarlierValues(ApplyTransaction tx) {
                 .mapToObj(
                     number -> Objects.requireNonNull(found.get(new Place(stay.keyHash(), number))))
                 .filter(it -> stay.includes(it.position()));
-    return row ->
-        history.stays(row).stream()
-            .flatMap(during)
-            .map(it -> it.patch().under(row.key(), row.keyHash()))
-            .toList();
+    return row -> {
+      List<Stay> stays = history.stays(row);
+      List<Inverse> outdated =
+          stays.stream()
+              .map(it -> new Stay(outdated(it.keyHash(), file), it.from(), it.before()))
+              .flatMap(during)
+              .toList();
+      return Stream.concat(stays.stream().flatMap(during), outdated.reversed().stream())
+          .map(it -> it.patch().under(row.key(), row.keyHash()))
+          .toList();
+    };
   }
 
   private record Place(long keyHash, long number) {}

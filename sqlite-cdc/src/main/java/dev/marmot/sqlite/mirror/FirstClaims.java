@@ -39,7 +39,9 @@ record FirstClaims(
       waiting.hold(changes.origin(), Held.WAITING);
       draft.fit().enqueue(change);
     } else if (!contended || !change.claims(collision)) {
-      draft.fit().hold(change, Held.CONTESTED);
+      // A new index may refuse former values, too. The correction follows this decision.
+      boolean corrected = contended && !changes.schema().isEmpty();
+      draft.fit().hold(change, corrected ? Held.WAITING : Held.CONTESTED);
     } else if (replaces(change, collision)) {
       Reason reason =
           tx.merging().overwrites(other.table()) ? Reason.DISPLACED : Reason.OVERWRITTEN;

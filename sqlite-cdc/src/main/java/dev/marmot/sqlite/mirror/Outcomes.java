@@ -193,9 +193,11 @@ final class Outcomes {
         : image.edited(new Edit(kind, List.of(), row.key()), false);
   }
 
-  /** The row that keeps a key was updated, too. The origin must learn where its own row is. */
+  /**
+   * The row that had a key was updated or deleted, too. The origin must learn where its own row is.
+   */
   private RowImage forOrigin(RowImage net, Change lost) {
-    return net.edit().replaces()
+    return !net.edit().newKey().isEmpty()
         ? net
         : net.edited(
             new Edit(net.edit().kind(), List.of(), linked(net, lost).edit().newKey()), false);

@@ -404,6 +404,11 @@ public final class RowHistory {
         .anyMatch(it -> it.kind().isOfOrigin() && Change.moves(it.before(), it.after()));
   }
 
+  /** Whether the origin has deleted a stored row, and has not seen that this was undone. */
+  boolean isKeptAgainstDelete(RowImage row) {
+    return steps(row).stream().anyMatch(it -> it.kind().isOfOrigin() && it.before().tombstone());
+  }
+
   /** Like {@link #isInserted}, but not for an old row that has got another key. */
   boolean isNew(RowImage row) {
     return isInserted(row) && !hasMoved(row);

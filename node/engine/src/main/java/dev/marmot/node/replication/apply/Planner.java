@@ -270,10 +270,13 @@ public final class Planner {
   }
 
   private Action applyParts(long index, List<Record> parts, List<SchemaPart> schema) {
+    Record last = parts.getLast();
     Record summary =
-        parts.get(0).toBuilder()
+        parts.getFirst().toBuilder()
             .clearChecksums()
-            .addAllChecksums(parts.get(parts.size() - 1).getChecksumsList())
+            .addAllChecksums(last.getChecksumsList())
+            .setUnfinished(last.getUnfinished())
+            .mergeDeferred(last.getDeferred())
             .build();
     return new Action.ApplyParts(
         changeSet(ChangeSetId.of(summary.getId()), summary, new Load(schema, List.of())),
