@@ -37,6 +37,9 @@ final class ConcurrentRows {
   private final MigrationState migration;
   private final OrderedSchema change;
 
+  /** New rows that are removed before any other node has heard of them. */
+  private final Deque<RowImage> unsentParents = new ArrayDeque<>();
+
   /**
    * @param authors the row that the migration or the snapshot has under a pending key
    * @param ordered the same, or else what the key had before this node's writes
@@ -141,17 +144,17 @@ final class ConcurrentRows {
   }
 
   private void restoreAll(Versions versions) throws SQLException {
+    PendingRowRepairs repairs =
+        new PendingRowRepairs(
+            tx,
+            change,
+            versions.ordered(),
+            versions.covered(),
+            row -> store(row, versions.outdated()));
     if (undoing().isPresent()) {
       long now = side.options().clock().millis();
       List<LocalRow> aside =
-          new IncompletePendingRows(
-                  tx,
-                  change,
-                  versions.ordered(),
-                  versions.covered(),
-                  now,
-                  row -> store(row, versions.outdated()))
-              .complete(migration.setAside());
+          new IncompletePendingRows(tx, repairs, now).complete(migration.setAside());
       migration.setAside().clear();
       migration.setAside().addAll(aside);
     }
@@ -162,6 +165,10 @@ final class ConcurrentRows {
       } else {
         restore(local, versions);
       }
+    }
+    while (!unsentParents.isEmpty()) {
+      repairs.removed(unsentParents.remove());
+      repairs.finish().forEach(child -> restore(child, versions));
     }
     Set<Long> checked = migration.tablesWithNewChecks();
     if (!checked.isEmpty()) {
@@ -237,7 +244,13 @@ final class ConcurrentRows {
       sent.ifPresent(it -> undone.remove(it.keyHash())); // it yields to ordered values
       Optional<RowImage> part = sent.or(() -> validPart(local.image(), versions));
       Optional<RowImage> kept =
-          part.or(() -> versions.ordered().apply(row).filter(_ -> !hasLeft(row)));
+          part.or(() -> versions.ordered().apply(row).filter(it -> mayReturn(row, it)));
+      if (part.isEmpty()
+          && undoing()
+              .filter(it -> it.inserts(row, false) && it.inFlight(row).isEmpty())
+              .isPresent()) {
+        unsentParents.add(local.image());
+      }
       for (ReplicaRow collider :
           kept.filter(it -> undoing().isPresent())
               .map(it -> colliders(tx.row(it)))
@@ -260,6 +273,16 @@ final class ConcurrentRows {
         undoing().ifPresent(target -> baseOn(tx.row(kept.get()), target));
       }
     }
+  }
+
+  /** An ordered row that pending writes have deleted does not return without its parents. */
+  private boolean mayReturn(ReplicaRow row, RowImage ordered) {
+    return !hasLeft(row) && (isSameRow(row) || hasParents(tx.row(ordered).image()));
+  }
+
+  private boolean hasParents(RowImage row) {
+    return tx.merging().constraints().from(row.table()).stream()
+        .allMatch(it -> it.of(row).map(values -> it.parent(values).isPresent()).orElse(true));
   }
 
   private boolean isSameRow(ReplicaRow row) {
@@ -299,19 +322,22 @@ final class ConcurrentRows {
    */
   private Optional<RowImage> validPart(RowImage local, Versions versions) {
     ReplicaRow row = tx.row(local);
-    MergeTarget target = undoing().filter(it -> !it.mayInsert(row, true)).orElse(null);
+    Optional<ReplicaRow> former = undoing().flatMap(it -> it.underFormerKey(row));
+    MergeTarget target =
+        undoing().filter(it -> former.isPresent() || !it.mayInsert(row, true)).orElse(null);
     Optional<RowImage> ordered =
-        undoing()
-            .flatMap(it -> it.underFormerKey(row))
+        former
             .or(() -> Optional.of(row).filter(it -> !hasLeft(it)))
             .flatMap(versions.ordered())
-            .filter(it -> !it.tombstone())
-            .map(it -> it.under(local.key(), local.keyHash()));
+            .filter(it -> !it.tombstone());
     if (target == null || local.tombstone() || ordered.isEmpty()) {
       return Optional.empty();
     }
     List<RowImage> parts =
-        Stream.concat(ordered.stream(), target.seen(row).filter(it -> !it.tombstone()).stream())
+        Stream.concat(
+                ordered.stream(),
+                target.seen(former.orElse(row)).filter(it -> !it.tombstone()).stream())
+            .map(it -> it.under(local.key(), local.keyHash()))
             .flatMap(it -> validPart(local, tx.row(it).image(), target, versions).stream())
             .toList();
     return parts.stream()

@@ -1,21 +1,13 @@
 package dev.marmot.sqlite.apply;
 
-import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Conflict.Reason;
-import dev.marmot.sqlite.OrderedSchema;
 import dev.marmot.sqlite.RowImage;
-import dev.marmot.sqlite.RowPatches;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.apply.MissingValues.Gap;
 import dev.marmot.sqlite.migration.apply.RemovedRows.LocalRow;
-import java.util.ArrayDeque;
-import java.util.Deque;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Function;
-import java.util.function.Predicate;
 
 /**
  * Completes the pending rows to which another node's schema change has given a mere fill
@@ -25,36 +17,19 @@ import java.util.function.Predicate;
 final class IncompletePendingRows {
   private final ApplyTransaction tx;
   private final MergeTarget target;
-  private final OrderedSchema change;
-  private final Function<ReplicaRow, Optional<RowImage>> ordered;
-  private final long covered;
+  private final PendingRowRepairs pending;
+  private final Map<Long, LocalRow> setAside;
   private final long millis;
-  private final Predicate<RowImage> store;
-  private final Map<Long, LocalRow> setAside = new LinkedHashMap<>();
-
-  /** Rows whose children are still to be removed. */
-  private final Deque<RowImage> removed = new ArrayDeque<>();
 
   /**
-   * @param ordered what a pending key has without this node's pending writes
-   * @param covered newest row of the change log that those versions contain
    * @param millis the time for a default that reads the clock
-   * @param store writes a row, unless a constraint refuses it
    */
-  IncompletePendingRows(
-      ApplyTransaction tx,
-      OrderedSchema change,
-      Function<ReplicaRow, Optional<RowImage>> ordered,
-      long covered,
-      long millis,
-      Predicate<RowImage> store) {
+  IncompletePendingRows(ApplyTransaction tx, PendingRowRepairs pending, long millis) {
     this.tx = tx;
     this.target = tx.merging();
-    this.change = change;
-    this.ordered = ordered;
-    this.covered = covered;
+    this.pending = pending;
+    this.setAside = pending.setAside();
     this.millis = millis;
-    this.store = store;
   }
 
   /**
@@ -69,22 +44,19 @@ final class IncompletePendingRows {
       List<Gap> gaps = target.missingValues().gaps(written);
       Optional<RowImage> local =
           setAside.containsKey(written.keyHash()) ? Optional.of(row.image()) : row.stored();
-      if (!gaps.isEmpty() && local.isPresent() && row.pending().orElse(0) > covered) {
+      if (!gaps.isEmpty() && local.isPresent() && pending.isPending(row)) {
         complete(new LocalRow(local.get(), written), gaps);
       }
     }
-    while (!removed.isEmpty()) {
-      detachChildren(removed.remove());
-    }
-    return List.copyOf(setAside.values());
+    return pending.finish();
   }
 
   private void complete(LocalRow local, List<Gap> gaps) {
     ReplicaRow row = tx.row(local.image());
     ReplicaRow former = target.underFormerKey(row).orElse(row);
-    Optional<RowImage> earlier = ordered.apply(former).map(it -> tx.row(it).image());
+    Optional<RowImage> earlier = pending.ordered(former);
     List<Gap> nulls = gaps.stream().filter(Gap::wasNull).toList();
-    if (isInserted(former) || earlier.filter(RowImage::tombstone).isPresent()) {
+    if (pending.isInserted(former) || earlier.filter(RowImage::tombstone).isPresent()) {
       completeNew(local, gaps);
     } else if (earlier.isPresent()) {
       RowImage wanted = MissingValues.takenFrom(earlier.get(), local.image(), gaps);
@@ -93,17 +65,11 @@ final class IncompletePendingRows {
           wanted,
           nulls.stream().filter(it -> hadValue(local.image(), seen, earlier.get(), it)).toList());
       if (!wanted.sameContent(local.image())) {
-        replace(new LocalRow(wanted, local.written()));
+        pending.replace(new LocalRow(wanted, local.written()));
       }
     } else {
       logNulls(local.image(), nulls); // the author has sent no value, so its row has the fill
     }
-  }
-
-  /** The ordered row under its key is then another one. */
-  private boolean isInserted(ReplicaRow row) {
-    boolean existed = target.seen(row).filter(it -> !it.tombstone()).isPresent();
-    return target.insertsAfter(row, covered, existed);
   }
 
   /** It is not sent again, since the mirror completes a version in flight by itself. */
@@ -111,19 +77,12 @@ final class IncompletePendingRows {
     Optional<RowImage> wanted =
         target.missingValues().withDefaults(local.image(), gaps, tx.state().file(), millis);
     if (wanted.isEmpty()) {
-      remove(local.image(), local.written(), Reason.DROPPED);
+      pending.remove(local.image(), local.written(), Reason.DROPPED);
       return;
     }
     logNulls(wanted.get(), gaps.stream().filter(Gap::wasNull).toList());
     setAside.remove(local.image().keyHash());
-    replace(new LocalRow(wanted.get(), local.written()));
-  }
-
-  private void replace(LocalRow local) {
-    if (setAside.containsKey(local.image().keyHash()) || !store.test(local.image())) {
-      tx.row(local.image()).delete();
-      setAside.put(local.image().keyHash(), local);
-    }
+    pending.replace(new LocalRow(wanted.get(), local.written()));
   }
 
   /**
@@ -142,53 +101,7 @@ final class IncompletePendingRows {
 
   private void logNulls(RowImage row, List<Gap> nulls) {
     if (!nulls.isEmpty()) {
-      log(MissingValues.lostNulls(row, nulls), Reason.UNDONE);
-    }
-  }
-
-  private void log(RowImage lost, Reason reason) {
-    tx.conflict(new Conflict(lost, 0, change.origin(), change.position(), reason));
-  }
-
-  private void remove(RowImage local, RowImage written, Reason reason) {
-    ReplicaRow row = tx.row(local);
-    setAside.remove(local.keyHash());
-    row.delete();
-    row.send();
-    log(written, reason);
-    removed.add(local);
-  }
-
-  /** The mirror never sees an unsent parent, so it would take its children for intended orphans. */
-  private void detachChildren(RowImage parent) {
-    for (Reference reference : target.constraints().to(parent.table())) {
-      for (RowImage child :
-          reference.to(parent).map(it -> reference.children(List.of(it))).orElse(List.of())) {
-        ReplicaRow row = tx.row(child);
-        if (row.pending().isPresent()
-            && reference.onDelete().remedy() != Constraints.Remedy.REPORT) {
-          detach(row, reference);
-        }
-      }
-    }
-  }
-
-  private void detach(ReplicaRow row, Reference reference) {
-    RowImage child = row.image();
-    Optional<RowImage> earlier =
-        ordered
-            .apply(row)
-            .map(it -> tx.row(it).image())
-            .filter(it -> !it.tombstone() && !isInserted(row));
-    if (earlier.isEmpty()) {
-      remove(child, child, Reason.ORPHANED);
-    } else if (!reference.of(earlier.get()).equals(reference.of(child))) {
-      List<Integer> columns =
-          reference.places().stream().map(it -> it - child.key().size()).toList();
-      RowImage back = target.groups(row).orElseThrow().revert(child, earlier.get(), columns);
-      log(RowPatches.losing(child, back), Reason.ORPHANED);
-      replace(new LocalRow(back, child));
-      row.send();
+      pending.log(MissingValues.lostNulls(row, nulls), Reason.UNDONE);
     }
   }
 }

@@ -534,7 +534,8 @@ public final class MergeTarget {
 
   /** The row of the key from which pending UPDATEs have moved this one. */
   Optional<ReplicaRow> underFormerKey(ReplicaRow row) {
-    return formerKey(row)
+    return recall(row, rows -> rows.sourceKey(row.image()))
+        .filter(_ -> !hasLostLocalWrites(row))
         .map(key -> tx.row(tx.under(row.image().keyOnly(), key)))
         .filter(former -> newKey(former).filter(row.image().key()::equals).isPresent());
   }

@@ -9,7 +9,6 @@ import dev.marmot.sqlite.ProtocolRules;
 import dev.marmot.sqlite.RowEvent;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
-import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.WriterEntry;
 import dev.marmot.sqlite.apply.ApplyTransaction;
 import dev.marmot.sqlite.apply.Constraints.Collision;
@@ -17,14 +16,12 @@ import dev.marmot.sqlite.apply.MergeTarget;
 import dev.marmot.sqlite.apply.ReplicaRow;
 import dev.marmot.sqlite.mirror.Resolver.Effect;
 import dev.marmot.sqlite.mirror.Resolver.Resolution;
-import dev.marmot.sqlite.mirror.RowState.Race;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Applies the rows of one change set to the mirror, so that all constraints hold afterwards
@@ -46,13 +43,8 @@ public final class Decider {
   private final UpdatedRows updatedRows;
   private final OtherKeys otherKeys;
   private final IncompleteWrites incomplete;
-  private final Map<Long, RowImage> sent;
-
-  /** By the hash of the key that its row has got, the tombstone of each changed key. */
-  private final Map<Long, RowImage> formerKeys;
-
-  /** The key hashes of that map's values. */
-  private final Set<Long> paired;
+  private final SentRows sent;
+  private final RowLocator locator;
 
   /**
    * @param contended false if the origin had seen all ordered rows, so that nothing can lose
@@ -75,9 +67,19 @@ public final class Decider {
     this.outcomes = new Outcomes(draft);
     this.otherKeys = new OtherKeys(tx, window, states, resolver, history);
     this.updatedRows = new UpdatedRows(target, draft, history, applying);
-    this.sent = tx.merging().scratch().map();
-    this.formerKeys = tx.merging().scratch().map();
-    this.paired = tx.merging().scratch().set();
+    this.sent = new SentRows(tx);
+    this.locator =
+        new RowLocator(
+            tx,
+            window,
+            states,
+            resolver,
+            history,
+            sent,
+            otherKeys,
+            updatedRows,
+            outcomes,
+            contended);
     this.incomplete = new IncompleteWrites(tx, applying, draft, history);
   }
 
@@ -92,9 +94,7 @@ public final class Decider {
   }
 
   private Decision decideComplete(List<RowImage> rows) {
-    rows.forEach(row -> sent.put(row.keyHash(), row));
-    rows.forEach(this::pair);
-    formerKeys.values().forEach(it -> paired.add(it.keyHash()));
+    sent.read(rows);
 
     // An insert has to know whether the row under its key is leaving. The feed has its events in
     // this order, so a consumer frees a UNIQUE value before it is taken.
@@ -102,21 +102,21 @@ public final class Decider {
     for (RowImage row : rows) {
       if (!row.tombstone()) {
         others.add(row);
-      } else if (!isPaired(row)) {
+      } else if (!sent.isPaired(row)) {
         update(row);
       }
     }
     List<RowImage> moved = tx.merging().scratch().list();
     List<RowImage> created = tx.merging().scratch().list();
     for (RowImage row : others) {
-      if (!isInsert(row)) {
+      if (!sent.isInsert(row)) {
         update(row);
         continue;
       }
-      if (contended && row.reusesKey() && next(row) == null) {
+      if (contended && row.reusesKey() && sent.next(row) == null) {
         deleteElsewhere(row);
       }
-      (formerKeys.containsKey(row.keyHash()) ? moved : created).add(row);
+      (sent.formerKey(row) != null ? moved : created).add(row);
     }
     Map<Change, RowImage> inserts = tx.merging().scratch().map();
     for (RowImage row : Iterables.concat(moved, created)) {
@@ -135,7 +135,7 @@ public final class Decider {
     history.add(draft, contended ? replacedKeys() : Stream.empty());
     draft.dropped().forEach(history::addToRemains);
     otherKeys.keepTimes();
-    if (contended || !formerKeys.isEmpty()) {
+    if (contended || sent.changesKeys()) {
       new EarlierValues(tx).keepDecided(applying, draft.fit().changes(), contended);
     }
     rows.stream()
@@ -157,8 +157,8 @@ public final class Decider {
 
   /** The row that an insert replaces may no longer be under that key. */
   private void deleteElsewhere(RowImage insert) {
-    if (correction(insert).isPresent()) {
-      update(delete(insert));
+    if (locator.correction(insert).isPresent()) {
+      update(SentRows.delete(insert));
       return;
     }
     // A changed key wins over a delete. The entry names the present key, so that it can be
@@ -171,39 +171,14 @@ public final class Decider {
         .ifPresent(it -> lostDelete(it, origin(), window.originOf(it)));
   }
 
-  private boolean isPaired(RowImage row) {
-    return row.tombstone() && hasLeft(row);
-  }
-
-  /** Whether the change set gives another key to the row that had this one. */
-  private boolean hasLeft(RowImage key) {
-    return paired.contains(key.keyHash());
-  }
-
-  private boolean isInsert(RowImage row) {
-    return !row.tombstone()
-        && (row.edit().kind() == Edit.Kind.INSERT || formerKeys.containsKey(row.keyHash()));
-  }
-
   /** The keys of inserts and deletes, and of the patches that bring a removed row back. */
   private Stream<RowImage> replacedKeys() {
     return Stream.concat(
-            sent.values().stream().filter(it -> it.edit().replaces() || isInsert(it)),
+            sent.all().filter(it -> it.edit().replaces() || sent.isInsert(it)),
             draft.fit().changes().stream()
                 .filter(it -> it.isNew() && !draft.hasReturned(it))
                 .map(Change::wanted))
         .map(RowImage::keyOnly);
-  }
-
-  /** A row can have changed its key several times, and another row can have got its former key. */
-  private void pair(RowImage first) {
-    RowImage last = first.edit().replaces() ? next(first) : null;
-    for (int steps = sent.size(); last != null && last.tombstone() && steps > 0; steps--) {
-      last = last.edit().replaces() ? null : next(last);
-    }
-    if (last != null && !last.tombstone()) {
-      formerKeys.putIfAbsent(last.keyHash(), delete(first));
-    }
   }
 
   /** The mirror's row or tombstone under a key. A rejected row counts. */
@@ -214,153 +189,10 @@ public final class Decider {
         .orElse(row.image().keyOnly());
   }
 
-  /** The part of an image by which the former row leaves its key. */
-  private static RowImage delete(RowImage row) {
-    return row.tombstone() ? row : row.keyOnly().edited(Edit.DELETE, row.over());
-  }
-
-  private @Nullable RowImage next(RowImage row) {
-    return row.edit().newKey().isEmpty()
-        ? null
-        : sent.get(tx.under(row, row.edit().newKey()).keyHash());
-  }
-
-  private Resolution resolve(RowImage image) {
-    ReplicaRow row = tx.row(image);
-    RowImage written = row.image();
-    RowImage ordered = ordered(tx, row);
-    Race race = contended ? states.race(image, row) : Race.NONE;
-    WriterEntry replacer = race.replacer();
-    if (replacer != null && updatedRows.outlasts(written, ordered, replacer, isPaired(image))) {
-      boolean overwrites = race.overwrites() && (!written.tombstone() || isUpdatedByOther(written));
-      race = new Race(true, overwrites, race.writer(), null);
-      // A column that the writer did not know must not keep the value of a row that it replaces.
-      boolean whole =
-          ordered.tombstone()
-              || (written.edit().isPatch()
-                  && !written.shape().equals(image.shape())
-                  && history.isNew(ordered));
-      written = whole ? written.edited(Edit.WHOLE, false) : written;
-    }
-    // Also where no other node has written it: the mirror may have undone the origin's last write.
-    if (contended
-        && written.edit().isPatch()
-        && ordered.values().size() == (ordered.tombstone() ? 0 : ordered.shape().columns().size())
-        && (written.tombstone() || !isBasedOn(written, ordered))) {
-      race = new Race(true, race.overwrites(), race.writer(), race.replacer());
-    }
-    RowState key = new RowState(race, ordered);
-    return resolver.resolve(written, key, states.checks(row, key));
-  }
-
-  /** False if only the origin's own updates have followed a delete of the row. */
-  private boolean isUpdatedByOther(RowImage key) {
-    WriterEntry last = window.lastWriter(key.keyHash(), origin(), applying.changes().file());
-    return last != null && last.sort() != WriterEntry.Sort.DELETED && last.origin() != origin();
-  }
-
-  /** Without a before-image, only the former values of the counters are known. */
-  private static boolean isBasedOn(RowImage patch, RowImage ordered) {
-    if (patch.edit().hasBeforeImage() || ordered.tombstone()) {
-      return RowPatches.before(patch).sameContent(ordered);
-    }
-    List<SqliteValue> values = RowPatches.valuesFor(ordered, patch);
-    return patch.edit().former().stream()
-        .allMatch(it -> !it.counter() || it.value().equals(values.get(it.column())));
-  }
-
-  /** The same for an update or delete, whose row the mirror may have put under another key. */
-  private Resolution locate(RowImage image) {
-    Resolution one = resolve(image);
-    RowEvent gone = correction(one.sent()).orElse(null);
-    if (gone == null) {
-      return followed(one).orElseGet(() -> revivesForgotten(one) ? dropped(one) : one);
-    }
-    boolean moves = gone.kind() == RowEvent.Kind.CORRECTED && !gone.after().tombstone();
-    Optional<RowImage> there = moves ? successor(gone) : Optional.empty();
-    if (there.isEmpty()) {
-      // Only a removed new row can come back, and only under a free key.
-      boolean free = !moves && Outcomes.ordered(one).tombstone();
-      return free || one.effect() == Effect.DROPPED ? one : dropped(one);
-    }
-    return redirected(one, there.get());
-  }
-
-  /** A patch follows its row to the key that a concurrent write has given it. */
-  private Optional<Resolution> followed(Resolution one) {
-    RowImage patch = one.sent();
-    if (patch.tombstone()
-        || !patch.edit().hasBeforeImage()
-        || patch.edit().kind() == Edit.Kind.UPSERT) {
-      return Optional.empty();
-    }
-    return departure(one).flatMap(this::successor).map(row -> redirected(one, row));
-  }
-
-  /**
-   * The ordered row that has left a key by this event, unless the change set writes it directly.
-   */
-  private Optional<RowImage> successor(RowEvent gone) {
-    return history
-        .successor(gone)
-        .filter(it -> !isWritten(it))
-        .map(it -> ordered(tx, tx.row(it)))
-        .filter(it -> !it.tombstone());
-  }
-
-  private Resolution redirected(Resolution one, RowImage row) {
-    outcomes.ignored(one);
-    return otherKeys.merge(one.sent(), row);
-  }
-
-  /** Whether a patch would bring back a row that has left its key before the history begins. */
-  private boolean revivesForgotten(Resolution one) {
-    Edit edit = one.sent().edit();
-    return edit.hasBeforeImage()
-        && edit.kind() != Edit.Kind.UPSERT
-        && Outcomes.ordered(one).tombstone()
-        && !one.result().tombstone()
-        && isForgotten(one.sent());
-  }
-
-  /** Whether the history may lack what has happened under a key since the origin saw it. */
-  private boolean isForgotten(RowImage key) {
-    return contended && history.isIncomplete(key) && history.departure(key).isEmpty();
-  }
-
-  /** Present if the mirror has not left the origin's row under that key. */
-  private Optional<RowEvent> correction(RowImage key) {
-    return contended
-        ? history.departure(key).filter(it -> it.kind().isOfOrigin())
-        : Optional.empty();
-  }
-
-  /** Whether the change set also writes the ordered row under its present key. */
-  private boolean isWritten(RowImage key) {
-    RowImage image = sent.get(key.keyHash());
-    return image != null
-        && (image.tombstone() ? image.edit().replaces() : !isInsert(image) || next(image) != null)
-        && history.departure(key).isEmpty();
-  }
-
-  private Resolution dropped(Resolution one) {
-    WriterEntry mirror =
-        new WriterEntry(applying.position(), WriterEntry.Sort.DELETED.in(0), 0, 0, new long[0]);
-    Race race = new Race(true, false, 0, mirror);
-    return resolver.resolve(one.sent(), new RowState(race, Outcomes.ordered(one)), null);
-  }
-
-  /** How the row that an update or delete means has left its key; empty if it has not. */
-  private Optional<RowEvent> departure(Resolution one) {
-    return contended && (Outcomes.ordered(one).tombstone() || one.effect() == Effect.DROPPED)
-        ? history.departure(one.sent())
-        : Optional.empty();
-  }
-
   private void update(RowImage image) {
-    Resolution one = locate(image);
+    Resolution one = locator.locate(image);
     RowImage written = one.sent();
-    Optional<RowEvent> gone = departure(one);
+    Optional<RowEvent> gone = locator.departure(one);
     Optional<RowImage> survivor =
         gone.filter(
                 it ->
@@ -374,7 +206,7 @@ public final class Decider {
         return;
       }
     } else if (survivor.isPresent() && absorbsIncrements(written, survivor.get())) {
-      one = locate(Duplicates.withoutIncrements(image));
+      one = locator.locate(Duplicates.withoutIncrements(image));
     }
     if (written.edit().kind() == Edit.Kind.DELETE
         && gone.filter(it -> it.kind() == RowEvent.Kind.CHANGED && !it.after().tombstone())
@@ -405,6 +237,10 @@ public final class Decider {
             .anyMatch(it -> outcomes.isOutdated(it) || it.reason() == Reason.UNDONE)
         ? instead(one, RowPatches.apply(Outcomes.ordered(one), one.sent()))
         : Optional.empty();
+  }
+
+  private Change yieldOrAdd(Resolution one, RowImage wanted) {
+    return yieldReferences(one).orElseGet(() -> add(one, wanted));
   }
 
   /** Empty if a merged row has the references and referenced values that its origin wanted. */
@@ -479,8 +315,8 @@ public final class Decider {
 
   /** Empty if it only writes the ordered row again. */
   private Optional<Change> insert(RowImage image) {
-    RowImage formerKey = formerKeys.get(image.keyHash());
-    Resolution one = resolve(formerKey == null ? image : image.inserted(false));
+    RowImage formerKey = sent.formerKey(image);
+    Resolution one = locator.resolve(formerKey == null ? image : image.inserted(false));
     RowImage row = one.sent().content();
     RowImage ordered = Outcomes.ordered(one);
     boolean taken = !ordered.tombstone() && isUnseen(ordered, image);
@@ -498,15 +334,15 @@ public final class Decider {
     if (ordered.tombstone() || another || draft.fit().formerly(ordered).isPresent()) {
       Change created = checked(draft.fit().add(row.keyOnly(), row, Change.Source.WRITE));
       draft.inserted(created, one.sent());
-      outcomes.add(taken || hasLeft(image) ? one.withoutLosses() : one, Optional.of(created), true);
+      outcomes.add(
+          taken || sent.hasLeft(image) ? one.withoutLosses() : one, Optional.of(created), true);
       return Optional.of(created);
     }
     if (taken && states.isOlder(row, ordered) && !ordered.sameContent(row)) {
       one = resolver.outdated(one);
       row = ordered;
     }
-    Optional<Change> yielded = yieldReferences(one);
-    Change change = yielded.isPresent() ? yielded.get() : add(one, row); // REPLACE is an update
+    Change change = yieldOrAdd(one, row); // REPLACE is an update
     if (taken) {
       draft.replaces(change);
     }
@@ -516,7 +352,7 @@ public final class Decider {
 
   /** Whether an insert updates the row that another node has inserted under its key. */
   private boolean isUpdate(RowImage insert, RowImage earlier) {
-    return ((insert.reusesKey() && !hasLeft(insert) && correction(insert).isEmpty())
+    return ((insert.reusesKey() && !sent.hasLeft(insert) && locator.correction(insert).isEmpty())
             || target.overwrites(insert.table()))
         && !history.hasMoved(earlier)
         && !history.isMisplaced(earlier);
@@ -546,10 +382,10 @@ public final class Decider {
 
   /** The first change of a key wins over a later one, and any change of it over a delete. */
   private Change changeKey(RowImage formerKey, Resolution arrived, boolean taken) {
-    Resolution left = locate(formerKey);
+    Resolution left = locator.locate(formerKey);
     RowImage insert = formerKey.over() ? arrived.sent().unseeing() : arrived.sent();
     boolean vacated =
-        Objects.requireNonNull(sent.get(formerKey.keyHash())).tombstone()
+        Objects.requireNonNull(sent.under(formerKey)).tombstone()
             && left.sent().keyHash() == formerKey.keyHash();
     Change change;
     if (left.effect() != Effect.DROPPED && !Outcomes.ordered(left).tombstone()) {
@@ -565,7 +401,7 @@ public final class Decider {
     }
     boolean joins = !change.isNew() && !Change.moves(change.former(), change.wanted());
     boolean replacesNothing =
-        joins ? arrived.sent().edit().hasMovedValues() : taken || hasLeft(arrived.sent());
+        joins ? arrived.sent().edit().hasMovedValues() : taken || sent.hasLeft(arrived.sent());
     outcomes.add(
         replacesNothing ? arrived.withoutLosses() : arrived.asDelete(), Optional.of(change), true);
     return change;
@@ -599,8 +435,7 @@ public final class Decider {
         .map(it -> otherKeys.merge(it, ordered))
         .ifPresent(
             one -> {
-              Change change =
-                  yieldReferences(one).orElseGet(() -> add(one, one.result().content()));
+              Change change = yieldOrAdd(one, one.result().content());
               outcomes.add(one, Optional.of(change), false);
               otherKeys.redirected(change, one.sent());
             });
@@ -612,7 +447,7 @@ public final class Decider {
    */
   private Change changeKeyLate(Resolution left, Resolution arrived, RowImage insert) {
     RowImage row = arrived.sent().content();
-    Optional<RowEvent> gone = departure(left);
+    Optional<RowEvent> gone = locator.departure(left);
     Optional<RowImage> first =
         gone.flatMap(history::successor).filter(it -> !ordered(tx, tx.row(it)).tombstone());
     if (first.filter(it -> it.keyHash() == row.keyHash()).isPresent()) {
@@ -622,9 +457,9 @@ public final class Decider {
     Change change = draft.fit().add(row.keyOnly(), row, Change.Source.WRITE);
     gone.ifPresent(it -> draft.departed(change, it));
     if (first.isPresent()) {
-      gone.flatMap(this::successor).ifPresent(it -> mergeValues(insert, it));
+      gone.flatMap(locator::successor).ifPresent(it -> mergeValues(insert, it));
       draft.displace(change, window.originOf(first.get()), first.map(Conflict::absorbing));
-    } else if (gone.filter(history::isRemoved).isPresent() || isForgotten(left.sent())) {
+    } else if (gone.filter(history::isRemoved).isPresent() || locator.isForgotten(left.sent())) {
       draft.displace(change, 0, Optional.empty());
     } else if (left.effect() == Effect.DROPPED) {
       lostDelete(left.sent(), window.originOf(left.sent()), origin());
@@ -661,7 +496,7 @@ public final class Decider {
     boolean wasFree =
         insert.inserted()
             ? forgotten || insert.over()
-            : forgotten && insert.over() && formerKeys.containsKey(insert.keyHash());
+            : forgotten && insert.over() && sent.formerKey(insert) != null;
     return history.isInserted(stored) || history.isMisplaced(stored) || (wasFree && !isOwn(stored));
   }
 

@@ -212,7 +212,7 @@ public final class RowHistory {
 
   /**
    * The whole row that an event has deleted, with the updates that came too late, if that is kept
-   * and still has its table's columns.
+   * and lacks no value for its table's present columns.
    */
   Optional<RowImage> remains(RowEvent event) {
     return log.remains(event)
@@ -222,7 +222,8 @@ public final class RowHistory {
                     .findFirst()
                     .flatMap(log::remains)
                     .orElse(row))
-        .filter(it -> tx.row(it).image().shape().equals(it.shape()));
+        .filter(it -> tx.merging().missingValues().gaps(it).isEmpty())
+        .map(it -> tx.row(it).image());
   }
 
   /** A child may yet bring back the row of an update that has lost to a delete. */

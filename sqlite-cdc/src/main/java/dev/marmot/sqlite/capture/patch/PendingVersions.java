@@ -243,13 +243,18 @@ final class PendingVersions {
     if (!key.isEmpty() || !left.wasLeftAfter(applied)) {
       return key;
     }
+    KeyMoves pending = pendingMoves(view, earlier);
+    key = pending.newKey(left.keyHash()).orElse(List.of());
+    return key.isEmpty() && pending.isReused(left.keyHash()) ? left.key().key() : key;
+  }
+
+  private KeyMoves pendingMoves(LogView view, EarlierRow earlier) throws SQLException {
     if (moves == null || !moves.beginsAfter(applied)) {
       forgetMoves();
       movesScratch = new Scratch(view.connection(), maxBytes);
       moves = new KeyMoves(this, applied, Long.MAX_VALUE, movesScratch);
     }
-    key = moves.read(view, earlier).newKey(left.keyHash()).orElse(List.of());
-    return key.isEmpty() && moves.isReused(left.keyHash()) ? left.key().key() : key;
+    return moves.read(view, earlier);
   }
 
   /**
@@ -273,6 +278,17 @@ final class PendingVersions {
       throws SQLException {
     RowImage row = earlier.at(history, seq);
     return row != null && !row.tombstone() && !history.reinsertsAfter(seq);
+  }
+
+  /** The key from which pending UPDATEs have brought a row here, by any way; empty if none have. */
+  List<SqliteValue> sourceKey(LogView view, KeyHistory row, EarlierRow earlier)
+      throws SQLException {
+    Long source =
+        hasMovesAfter(applied)
+            ? pendingMoves(view, earlier).source(row.keyHash()).orElse(null)
+            : null;
+    KeyHistory left = source == null || source == row.keyHash() ? null : keys.get(source);
+    return left == null ? formerKey(view, row) : left.key().key();
   }
 
   /** The key that the row had before its first pending write, provided that no row is there now. */

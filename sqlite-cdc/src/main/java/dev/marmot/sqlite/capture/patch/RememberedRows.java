@@ -188,6 +188,14 @@ public final class RememberedRows {
     return ask(row, history -> versions.formerKey(view, history)).filter(key -> !key.isEmpty());
   }
 
+  /** See {@link PendingVersions#sourceKey}. */
+  public Optional<List<SqliteValue>> sourceKey(RowImage row) throws SQLException {
+    return ask(
+            row,
+            history -> versions.sourceKey(view, history, (it, seq) -> versions.at(it, seq, base)))
+        .filter(key -> !key.isEmpty());
+  }
+
   /** Whether a whole row is known to be on its way after the change sets up to a change log row. */
   public boolean sendsWhole(RowImage row, long maxSeq) throws SQLException {
     return ask(row, history -> history.sendsWholeAfter(maxSeq)).orElse(false);

@@ -468,7 +468,7 @@ final class RaceTrial implements AutoCloseable {
       expect(isDisposable(row.table()), "a delete lost without an entry", row);
     }
     List<String> used = deletes.ofUsedParents(cluster.file(1), after.keySet(), entries);
-    expect(used.isEmpty() || migrated, "a parent in use is deleted", used);
+    expect(used.isEmpty(), "a parent in use is deleted", used);
   }
 
   /** A value belongs to the newest write. */
