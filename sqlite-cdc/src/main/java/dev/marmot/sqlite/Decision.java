@@ -7,7 +7,8 @@ import java.util.List;
  * (docs/internals/merging.md). Most change sets have none. Immutable.
  *
  * @param merged the rows under its keys where it has taken effect, but in another way
- * @param kept the rows or tombstones under its keys where it has had no effect
+ * @param kept the rows or tombstones under its keys where it has had no effect. One that is derived
+ *     too names the key of its origin's row
  * @param derived what a constraint has changed; each edit says how the row differs from the former
  *     one
  * @param outdated the writes that have lost to newer ones, as patches of what they still change

@@ -79,10 +79,12 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
       long key = image.keyHash();
       RowImage now = derived.remove(key);
       RowImage unchanged = kept.get(key);
-      if (now != null && !now.edit().replaces()) {
+      if (applying.own() && unchanged != null) {
+        now = ineffective(image, unchanged);
+      } else if (now != null && !now.edit().replaces()) {
         now = applying.own() ? ineffective(image, now) : withReplacement(now.content(), Edit.NONE);
       } else if (now == null && unchanged != null) {
-        now = applying.own() ? ineffective(image, unchanged) : untaken(image, unchanged);
+        now = untaken(image, unchanged);
       } else if (now == null) {
         now = overridden.getOrDefault(key, merged.getOrDefault(key, image));
         ReplicaRow row = applying.own() ? null : tx.row(now);

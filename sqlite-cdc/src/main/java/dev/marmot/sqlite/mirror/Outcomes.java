@@ -105,9 +105,12 @@ final class Outcomes {
       RowImage now = now(image, row.ordered());
       boolean changed = derived.containsKey(image.keyHash());
       if (changed && !isOwnWork(row, now)) {
+        // The derived row tells the other files what has happened. The origin's row is elsewhere.
         row.change()
-            .ifPresent(
-                it -> derived.computeIfPresent(image.keyHash(), (key, net) -> forOrigin(net, it)));
+            .filter(_ -> image.edit().kind() == Edit.Kind.INSERT)
+            .map(it -> linked(now.content(), it))
+            .filter(it -> !it.edit().newKey().isEmpty())
+            .ifPresent(kept::add);
         continue;
       }
       RowImage net = derived.remove(image.keyHash());
@@ -191,16 +194,6 @@ final class Outcomes {
     return row.tombstone() || row.keyHash() == image.keyHash()
         ? image
         : image.edited(new Edit(kind, List.of(), row.key()), false);
-  }
-
-  /**
-   * The row that had a key was updated or deleted, too. The origin must learn where its own row is.
-   */
-  private RowImage forOrigin(RowImage net, Change lost) {
-    return !net.edit().newKey().isEmpty()
-        ? net
-        : net.edited(
-            new Edit(net.edit().kind(), List.of(), linked(net, lost).edit().newKey()), false);
   }
 
   /** The {@link Resolver}'s entries, less those of values that are back since. */
