@@ -417,7 +417,7 @@ public final class Decider {
     boolean updated = contended && !RowPatches.before(patch).values().equals(ordered.values());
     Change change;
     if (updated) {
-      Resolution one = otherKeys.merge(patch, ordered);
+      Resolution one = otherKeys.mergeMoving(patch, ordered);
       change = instead(one, key.content()).orElseGet(() -> add(one, resultUnder(one, key)));
       outcomes.add(one, Optional.of(change), false);
     } else {

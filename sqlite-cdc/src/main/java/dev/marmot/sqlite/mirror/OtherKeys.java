@@ -1,10 +1,12 @@
 package dev.marmot.sqlite.mirror;
 
+import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.apply.ApplyTransaction;
+import dev.marmot.sqlite.apply.Reference;
 import dev.marmot.sqlite.capture.patch.StoredTimes.Write;
 import dev.marmot.sqlite.mirror.Resolver.Resolution;
 import dev.marmot.sqlite.mirror.RowState.Race;
@@ -71,6 +73,50 @@ final class OtherKeys {
 
   /** Resolves a write as concurrent with a stored row, whatever key the write has. */
   Resolution merge(RowImage write, RowImage stored) {
+    return withReferencesOf(stored, write, applying.changes().origin(), resolve(write, stored));
+  }
+
+  /** The same where the row gets the write's key. */
+  Resolution mergeMoving(RowImage write, RowImage stored) {
+    return withReferencesOf(write, stored, window.originOf(stored), resolve(write, stored));
+  }
+
+  /** A reference that is partly in the key comes whole from the version whose key stays. */
+  private Resolution withReferencesOf(RowImage winner, RowImage other, int loser, Resolution one) {
+    RowImage result = one.result();
+    if (result.tombstone()) {
+      return one;
+    }
+    List<Integer> columns =
+        tx.merging().constraints().from(result.table()).stream()
+            .map(Reference::places)
+            .filter(
+                places ->
+                    places.stream()
+                        .anyMatch(
+                            it ->
+                                it < winner.key().size()
+                                    && !winner.key().get(it).equals(other.key().get(it))))
+            .flatMap(places -> Draft.columns(result, places).stream())
+            .toList();
+    if (columns.isEmpty()) {
+      return one;
+    }
+    RowImage whole =
+        tx.merging().groups(tx.row(result)).orElseThrow().revert(result, winner, columns);
+    return whole.sameContent(result)
+        ? one
+        : one.undoing(
+            whole,
+            new Conflict(
+                RowPatches.losing(result, whole),
+                loser,
+                0,
+                applying.position(),
+                Conflict.Reason.UNDONE));
+  }
+
+  private Resolution resolve(RowImage write, RowImage stored) {
     RowImage here = tx.under(write, stored.key());
     Optional<Write> unseen =
         write.tombstone() ? unseen(stored).values().stream().max(Write.BY_TIME) : Optional.empty();

@@ -49,6 +49,12 @@ public record Resolver(int origin, long position, Predicate<MergeRule> keeps) {
       return new Resolution(effect, sent, key, result, List.of());
     }
 
+    /** The same with another result, which lacks the values of this entry. */
+    Resolution undoing(RowImage other, Conflict entry) {
+      return new Resolution(
+          effect, sent, key, other, Stream.concat(losses.stream(), Stream.of(entry)).toList());
+    }
+
     /** The same where another row takes the key, and may have an entry of its own there. */
     Resolution asDelete() {
       List<Conflict> deleted =
