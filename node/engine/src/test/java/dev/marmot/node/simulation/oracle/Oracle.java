@@ -218,7 +218,8 @@ final class Oracle {
     } else {
       expected.forEach(
           (column, value) -> {
-            if (!value.equals(found.get(column)) && !isDeletedWith(row, value)) {
+            if (!value.equals(found.get(column))
+                && !(isDeletedWith(row, value) && hasHad(table, row, column, found.get(column)))) {
               String detail =
                   "%s is %s, on a plain file %s".formatted(column, found.get(column), value);
               findings.add(new Finding(kind(table + "." + column, row, value), table, row, detail));
@@ -234,6 +235,17 @@ final class Oracle {
             .filter(it -> it.actions().contains(Commit.Action.DELETE) && it.names(row))
             .flatMap(delete -> round.of(delete.node()))
             .anyMatch(it -> it.values().contains(value));
+  }
+
+  /**
+   * Whether the row had a value when the round began, or a commit that names it has written that.
+   */
+  private boolean hasHad(String table, String row, String column, @Nullable String value) {
+    Map<String, String> first =
+        Contents.read(plain, table::equals).rows(table).getOrDefault(row, Map.of());
+    return value != null
+        && (value.equals(first.get(column))
+            || survivors.stream().anyMatch(it -> it.names(row) && it.values().contains(value)));
   }
 
   private Kind kind(String column, String row, String lost) {
