@@ -12,6 +12,7 @@ import dev.marmot.sqlite.mirror.Resolver.Effect;
 import dev.marmot.sqlite.mirror.Resolver.Resolution;
 import dev.marmot.sqlite.mirror.RowState.Race;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -33,11 +34,13 @@ record RowLocator(
     boolean contended) {
   Resolution resolve(RowImage image) {
     ReplicaRow row = tx.row(image);
-    RowImage written = row.image();
+    Optional<RowImage> backfill = contended ? states.asBackfill(row) : Optional.empty();
+    RowImage written = backfill.orElse(row.image());
     RowImage ordered = Decider.ordered(tx, row);
     Race race = contended ? states.race(image, row) : Race.NONE;
     WriterEntry replacer = race.replacer();
     if (replacer != null
+        && backfill.isEmpty()
         && updatedRows.outlasts(written, ordered, replacer, sent.isPaired(image))) {
       boolean overwrites = race.overwrites() && (!written.tombstone() || isUpdatedByOther(written));
       race = new Race(true, overwrites, race.writer(), null);
@@ -57,7 +60,10 @@ record RowLocator(
       race = new Race(true, race.overwrites(), race.writer(), race.replacer());
     }
     RowState key = new RowState(race, ordered);
-    return resolver.resolve(written, key, states.checks(row, key));
+    return resolver.resolve(
+        written,
+        key,
+        backfill.isEmpty() ? states.checks(row, key) : states.checks(row, key, Map::of));
   }
 
   /** False if only the origin's own updates have followed a delete of the row. */

@@ -10,6 +10,7 @@ import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.ProtocolRules;
 import dev.marmot.sqlite.ProtocolRules.Rule;
 import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.RowPatches;
 import dev.marmot.sqlite.WriterEntry;
 import dev.marmot.sqlite.apply.ApplyTransaction;
 import dev.marmot.sqlite.apply.MergeTarget;
@@ -161,6 +162,25 @@ public final class RowStates {
         ? new Resolver.Checks(
             groups, merged -> checked && target().violatesCheck(tx.row(merged)), rivals, outdated)
         : null;
+  }
+
+  /**
+   * Where the last writer wins, a migration's patch of new columns is not a write of the whole row.
+   */
+  Optional<RowImage> asBackfill(ReplicaRow row) {
+    RowImage patch = row.image();
+    if (patch.tombstone()
+        || !patch.edit().hasBeforeImage()
+        || !isMigrated(row)
+        || !target().overwrites(patch.table())) {
+      return Optional.empty();
+    }
+    List<Integer> added = target().addedColumns(patch);
+    List<Edit.Former> filled =
+        patch.edit().former().stream().filter(it -> added.contains(it.column())).toList();
+    Edit.Kind kind = patch.edit().claims() ? Edit.Kind.PATCH_KEEPING_UNIQUE : patch.edit().kind();
+    return Optional.of(patch.edited(new Edit(kind, filled), patch.over()))
+        .filter(_ -> added.containsAll(RowPatches.differing(RowPatches.before(patch), patch)));
   }
 
   private boolean isMigrated(ReplicaRow row) {
