@@ -395,7 +395,7 @@ public final class Decider {
     } else {
       outcomes.ignored(left);
       change = changeKeyLate(left, arrived, insert);
-      if (vacated && Outcomes.ordered(left).tombstone()) {
+      if (vacated) {
         outcomes.returned(left, change);
       }
     }
