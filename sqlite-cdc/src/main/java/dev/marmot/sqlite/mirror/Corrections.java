@@ -103,7 +103,7 @@ public final class Corrections {
           RowImage version = row;
           for (RowImage inverse : inverses.apply(row)) {
             version = RowPatches.apply(version, tx.row(inverse).image());
-            versions.add(version);
+            versions.add(orphans.withPresentParents(version, row));
           }
           if (history.isNew(row) || history.isKeptAgainstDelete(row)) {
             versions.add(row.keyOnly());

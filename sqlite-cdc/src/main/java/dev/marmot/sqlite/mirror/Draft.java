@@ -86,6 +86,10 @@ public final class Draft {
     return tx.merging().scratch();
   }
 
+  boolean overwrites(RowImage row) {
+    return target.overwrites(row.table());
+  }
+
   Applying applying() {
     return applying;
   }

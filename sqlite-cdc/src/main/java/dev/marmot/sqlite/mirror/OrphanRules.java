@@ -112,6 +112,34 @@ final class OrphanRules {
         .allMatch(it -> it.of(row).map(values -> usedParents.isIntact(it, values)).orElse(true));
   }
 
+  /**
+   * An earlier version of a row, whose references have followed their parents or else are the
+   * row's.
+   */
+  RowImage withPresentParents(RowImage version, RowImage row) {
+    RowImage next = version;
+    for (Reference reference : target.constraints().from(row.table())) {
+      Optional<List<SqliteValue>> values = reference.of(next);
+      Optional<RowEvent> gone =
+          values
+              .filter(_ -> !values.equals(reference.of(row)))
+              .flatMap(it -> history.departure(reference, it));
+      if (gone.isPresent()) {
+        Child child = new Child(next, reference, values.orElseThrow());
+        next =
+            history
+                .successor(gone.get())
+                .flatMap(draft::present)
+                .flatMap(reference::to)
+                .map(it -> withReference(child, it))
+                .filter(it -> !Change.moves(it, row))
+                .orElse(
+                    draft.groups(row).revert(next, row, Draft.columns(row, reference.places())));
+      }
+    }
+    return next;
+  }
+
   /** Empty if the child has its parent, or its application wanted it to have none. */
   private Optional<Fate> fate(Child child) {
     Optional<Change> own = draft.fit().under(child.row());

@@ -121,6 +121,9 @@ final class Outcomes {
         merged.add(now.content().edited(Edit.WHOLE, false));
       } else if (!changed && !(row.effect() != Effect.DROPPED && isAsResolved(row, now))) {
         kept.add(row.change().map(it -> linked(now, it)).orElse(now));
+      } else if (!now.tombstone()
+          && row.change().filter(this::returnsInPlaceOfAnother).isPresent()) {
+        merged.add(now.content().edited(Edit.INSERT, false));
       } else if (net != null && !net.edit().newKey().equals(image.edit().newKey())) {
         merged.add(net);
       } else if (!Change.same(now, image)) {
@@ -138,6 +141,10 @@ final class Outcomes {
         outdated,
         conflicts,
         draft.notUndone());
+  }
+
+  private boolean returnsInPlaceOfAnother(Change change) {
+    return !change.isNew() && draft.departure(change).isPresent();
   }
 
   private static RowImage asPatch(RowImage now, RowImage before) {
@@ -229,14 +236,19 @@ final class Outcomes {
         && entry.winningOrigin() != origin;
   }
 
-  private static Optional<Conflict> overwritten(Conflict entry, Change change) {
+  private Optional<Conflict> overwritten(Conflict entry, Change change) {
     if (change.row().values().equals(change.wanted().values())) {
       return Optional.of(entry);
     }
     List<Integer> changed = change.row().tombstone() ? List.of() : change.columns();
     RowImage lost = RowPatches.part(entry.losing(), changed::contains);
-    return Optional.of(entry.with(lost, entry.reason()))
-        .filter(it -> !lost.edit().former().isEmpty());
+    if (!lost.edit().former().isEmpty()) {
+      return Optional.of(entry.with(lost, entry.reason()));
+    }
+    // A whole row can equal the one that it replaces by chance, although each has its own
+    // increments.
+    return Optional.of(entry.with(lost, Reason.EQUAL))
+        .filter(_ -> !changed.isEmpty() && draft.overwrites(lost));
   }
 
   private Optional<Conflict> replaced(Conflict entry, RowImage key) {

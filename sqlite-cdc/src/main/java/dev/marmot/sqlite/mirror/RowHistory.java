@@ -410,6 +410,11 @@ public final class RowHistory {
     return steps(row).stream().anyMatch(it -> it.kind().isOfOrigin() && it.before().tombstone());
   }
 
+  /** Whether a stored row has returned after a delete, and the origin had not seen that. */
+  boolean isBack(RowImage row) {
+    return steps(row).stream().anyMatch(it -> !it.kind().isOfOrigin() && it.before().tombstone());
+  }
+
   /** Like {@link #isInserted}, but not for an old row that has got another key. */
   boolean isNew(RowImage row) {
     return isInserted(row) && !hasMoved(row);

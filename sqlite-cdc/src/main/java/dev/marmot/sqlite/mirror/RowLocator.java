@@ -14,6 +14,7 @@ import dev.marmot.sqlite.mirror.RowState.Race;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the ordered row that a write means, which may have another key by now, and resolves the
@@ -44,13 +45,15 @@ record RowLocator(
         && updatedRows.outlasts(written, ordered, replacer, sent.isPaired(image))) {
       boolean overwrites = race.overwrites() && (!written.tombstone() || isUpdatedByOther(written));
       race = new Race(true, overwrites, race.writer(), null);
-      // A column that the writer did not know must not keep the value of a row that it replaces.
-      boolean whole =
-          ordered.tombstone()
-              || (written.edit().isPatch()
-                  && !written.shape().equals(image.shape())
-                  && history.isNew(ordered));
-      written = whole ? written.edited(Edit.WHOLE, false) : written;
+      written = ordered.tombstone() ? written.edited(Edit.WHOLE, false) : written;
+    }
+    boolean lacksColumn = written.edit().isPatch() && !written.shape().equals(image.shape());
+    if ((lacksColumn || backfill.isPresent())
+        && race.replacer() == null
+        && meetsOtherRow(written, ordered, replacer)) {
+      // A new column does not pass from one row to another.
+      race = backfill.isPresent() ? replaced() : race;
+      written = backfill.isPresent() ? written : written.edited(Edit.WHOLE, false);
     }
     // Also where no other node has written it: the mirror may have undone the origin's last write.
     if (contended
@@ -64,6 +67,16 @@ record RowLocator(
         written,
         key,
         backfill.isEmpty() ? states.checks(row, key) : states.checks(row, key, Map::of));
+  }
+
+  /** Whether the last writer has put another row under the key than the one that a patch means. */
+  private boolean meetsOtherRow(RowImage patch, RowImage ordered, @Nullable WriterEntry replacer) {
+    return replacer != null
+        ? history.isNew(ordered)
+        : contended
+            && !ordered.tombstone()
+            && tx.merging().overwrites(patch.table())
+            && history.isBack(ordered);
   }
 
   /** False if only the origin's own updates have followed a delete of the row. */
@@ -162,11 +175,15 @@ record RowLocator(
   }
 
   private Resolution dropped(Resolution one) {
+    return resolver.resolve(one.sent(), new RowState(replaced(), Outcomes.ordered(one)), null);
+  }
+
+  /** The race of a write whose row the mirror has removed. */
+  private Race replaced() {
     WriterEntry mirror =
         new WriterEntry(
             states.applying().position(), WriterEntry.Sort.DELETED.in(0), 0, 0, new long[0]);
-    Race race = new Race(true, false, 0, mirror);
-    return resolver.resolve(one.sent(), new RowState(race, Outcomes.ordered(one)), null);
+    return new Race(true, false, 0, mirror);
   }
 
   /** How the row that an update or delete means has left its key; empty if it has not. */

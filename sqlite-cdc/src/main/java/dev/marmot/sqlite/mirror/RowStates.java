@@ -145,7 +145,7 @@ public final class RowStates {
     RowImage sent = row.image();
     Map<Integer, Write> rivals = concurrent.get();
     List<Integer> added = List.of();
-    if (!rivals.isEmpty() && isMigrated(row)) {
+    if (!rivals.isEmpty() && isMigrated(row) && replacer(sent) == null) {
       // No other write supplies a new column, and a row that was only converted has no time.
       added = target().addedColumns(sent);
       groups = groups.apart(added);

@@ -84,8 +84,19 @@ record UpdatedRows(MergeTarget target, Draft draft, RowHistory history, Applying
     } else if (!change.isNew()
         && !change.wanted().tombstone()
         && !history.hasMoved(change.former())) {
-      // The update has brought its row back in place of another one.
-      deleteOf(one.sent()).ifPresent(it -> draft.departed(change, it));
+      // The update has brought its row back in place of another one. A plain write leaves no event.
+      RowEvent unrecorded =
+          new RowEvent(0, applying.position(), 0, RowEvent.Kind.CHANGED, change.former(), key);
+      deleteOf(one.sent())
+          .or(
+              () ->
+                  Optional.of(unrecorded)
+                      .filter(
+                          _ ->
+                              target.overwrites(table)
+                                  && history.isNew(key)
+                                  && history.departure(key).isEmpty()))
+          .ifPresent(it -> draft.departed(change, it));
     }
   }
 }

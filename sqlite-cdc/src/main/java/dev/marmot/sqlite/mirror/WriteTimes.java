@@ -124,10 +124,13 @@ record WriteTimes(ApplyTransaction tx, WriterWindow window, Applying applying) {
       return ids[column];
     }
 
+    /** Without NULLs, so that it outlasts a new column. */
     long ofRow(RowImage row, List<Integer> untimed) {
       long sum = ~row.keyHash();
       for (int column = 0; column < ids.length; column++) {
-        sum += untimed.contains(column) ? 0 : of(row, column);
+        boolean counts =
+            !untimed.contains(column) && row.values().get(column) != SqliteValue.Null.NULL;
+        sum += counts ? of(row, column) : 0;
       }
       return sum;
     }

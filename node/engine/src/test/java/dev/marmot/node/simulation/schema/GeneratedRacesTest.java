@@ -39,10 +39,11 @@ final class GeneratedRacesTest {
    * Races that no script can play. In 207, a snapshot hides from the history that an insert has not
    * seen the row under its key. In 2451, a new index refuses the former version of a deferred row.
    * In 3217, a row that an update keeps goes with its parent, and returns with it. In 3478, a child
-   * that follows its parent back meets a new index.
+   * that follows its parent back meets a new index. In 7082, a whole row differs from the one that
+   * it replaces only until it follows its parent.
    */
   @ParameterizedTest
-  @ValueSource(longs = {207, 2451, 3217, 3478})
+  @ValueSource(longs = {207, 2451, 3217, 3478, 7082})
   void rareRace_endsWell(long seed) throws SQLException {
     try (RaceTrial trial = new RaceTrial(directory, seed, Set.of())) {
       for (int i = 0; i < 20; i++) {
