@@ -61,8 +61,8 @@ public final class Corrections {
   private final Set<Change> pushing = new HashSet<>();
 
   /**
-   * The earlier versions of a row, the newest first; a tombstone if it is new, or the author has
-   * deleted it.
+   * The earlier versions of a row, the newest first; a tombstone if it is new, or has stayed
+   * against a delete.
    */
   private interface Earlier {
     List<RowImage> before(RowImage row);

@@ -168,7 +168,11 @@ public final class Decider {
         .filter(it -> Change.moves(it.before(), it.after()))
         .flatMap(history::successor)
         .filter(it -> it.keyHash() != insert.keyHash())
-        .ifPresent(it -> lostDelete(it, origin(), window.originOf(it)));
+        .ifPresent(
+            it -> {
+              lostDelete(it, origin(), window.originOf(it));
+              history.addLostDelete(it);
+            });
   }
 
   /** The keys of inserts and deletes, and of the patches that bring a removed row back. */
@@ -212,6 +216,7 @@ public final class Decider {
         && gone.filter(it -> it.kind() == RowEvent.Kind.CHANGED && !it.after().tombstone())
             .isPresent()) {
       lostDelete(written, origin(), window.originOf(written));
+      gone.flatMap(history::successor).ifPresent(history::addLostDelete);
     }
     if (one.effect() == Effect.DROPPED && !written.tombstone()) {
       draft.dropped(written);
@@ -376,7 +381,7 @@ public final class Decider {
     RowImage ordered = Outcomes.ordered(insert);
     Resolution one =
         otherKeys.merge(new Duplicates(tx, applying.changes()).asUpdate(sent, ordered), ordered);
-    outcomes.joins(sent);
+    draft.joins(sent);
     outcomes.add(one, Optional.of(add(one, one.result().content())), true);
   }
 
@@ -451,7 +456,7 @@ public final class Decider {
     Optional<RowImage> first =
         gone.flatMap(history::successor).filter(it -> !ordered(tx, tx.row(it)).tombstone());
     if (first.filter(it -> it.keyHash() == row.keyHash()).isPresent()) {
-      outcomes.joins(row);
+      draft.joins(row);
       return mergeMoved(insert, arrived).orElseGet(() -> add(arrived, row));
     }
     Change change = draft.fit().add(row.keyOnly(), row, Change.Source.WRITE);

@@ -45,6 +45,9 @@ public final class Draft {
   /** The {@linkplain Vacancies#key values} by which children can reference those rows. */
   private final Set<List<Object>> droppedParents;
 
+  /** By key hash, the inserts that mean the ordered row. */
+  private final Map<Long, RowImage> joining;
+
   private final Set<Change> returned;
   private final Set<Change> replacements;
 
@@ -77,6 +80,7 @@ public final class Draft {
     this.inserts = scratch.map();
     this.dropped = scratch.map();
     this.droppedParents = scratch.set();
+    this.joining = scratch.map();
     this.returned = scratch.set();
     this.replacements = scratch.set();
     this.rescued = scratch.set();
@@ -236,6 +240,15 @@ public final class Draft {
   /** The change is this insert of an application. */
   void inserted(Change change, RowImage sent) {
     inserts.put(change, sent.edit());
+  }
+
+  /** An insert is an update of the row that has its key, so concurrent updates of that stay. */
+  void joins(RowImage insert) {
+    joining.put(insert.keyHash(), insert);
+  }
+
+  Optional<RowImage> joining(RowImage key) {
+    return Optional.ofNullable(joining.get(key.keyHash()));
   }
 
   /** The wanted row is another one than the former, so an undo must not mix their values. */

@@ -163,8 +163,10 @@ final class OrphanRules {
     }
     boolean supplied =
         holder
-            .filter(it -> !it.isDerived() && !child.reference().names(child.values(), it.former()))
-            .isPresent();
+                .filter(
+                    it -> !it.isDerived() && !child.reference().names(child.values(), it.former()))
+                .isPresent()
+            || child.hasParent(parent.flatMap(draft::joining));
     return attached && !supplied ? earlierFate(child, parent.isPresent()) : Optional.empty();
   }
 

@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -26,9 +25,6 @@ final class Outcomes {
   private final Map<Long, Sent> sent;
   private final List<Sent> redirected;
   private final List<Conflict> conflicts;
-
-  /** The key hashes of the inserts that mean the ordered row. */
-  private final Set<Long> joining;
 
   /** What counts of a {@link Resolution}, with the change that it has led to. */
   private record Sent(
@@ -49,7 +45,6 @@ final class Outcomes {
     this.sent = scratch.map();
     this.redirected = scratch.list();
     this.conflicts = scratch.list();
-    this.joining = scratch.set();
   }
 
   /** What was under its key before the change set. */
@@ -84,11 +79,6 @@ final class Outcomes {
     conflicts.add(entry);
   }
 
-  /** An insert is an update of the row that has its key, so concurrent updates of that stay. */
-  void joins(RowImage insert) {
-    joining.add(insert.keyHash());
-  }
-
   Decision decision() {
     Fit fit = draft.fit();
     List<RowImage> merged = scratch.list();
@@ -117,7 +107,7 @@ final class Outcomes {
       if (!now.tombstone() && row.losses().stream().anyMatch(this::isOutdated)) {
         outdated.add(asPatch(now, row.ordered()));
       }
-      if (joining.contains(image.keyHash()) && !now.tombstone() && isOwnWork(row, now)) {
+      if (draft.joining(image).isPresent() && !now.tombstone() && isOwnWork(row, now)) {
         merged.add(now.content().edited(Edit.WHOLE, false));
       } else if (!changed && !(row.effect() != Effect.DROPPED && isAsResolved(row, now))) {
         kept.add(row.change().map(it -> linked(now, it)).orElse(now));

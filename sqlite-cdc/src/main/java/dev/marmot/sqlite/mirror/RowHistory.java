@@ -44,6 +44,9 @@ public final class RowHistory {
   /** The origin had seen all events up to this position. */
   private final long seen;
 
+  /** The key hashes of the sent rows that are not among the deferred keys without a name. */
+  private final Set<Long> current;
+
   /** By table, whether the origin had not seen an event. */
   private final Map<String, Boolean> changedTables = new HashMap<>();
 
@@ -65,10 +68,19 @@ public final class RowHistory {
     this.position = applying.position();
     this.start = Math.max(window.start(), tx.merging().phase().decidedSince());
     this.seen = changes.shownOfAll();
+    this.current =
+        changes.deferred().hasOthersSince()
+            ? tx.merging()
+                .scratch()
+                .set(
+                    changes.rows().stream()
+                        .filter(it -> changes.shown(it) == changes.base())
+                        .map(RowImage::keyHash))
+            : Set.of();
   }
 
   private long shown(RowImage row) {
-    return changes.shownOrOthers(row.keyHash());
+    return current.contains(row.keyHash()) ? changes.base() : changes.shownOrOthers(row.keyHash());
   }
 
   private boolean isUnseen(RowEvent event) {
@@ -405,9 +417,17 @@ public final class RowHistory {
         .anyMatch(it -> it.kind().isOfOrigin() && Change.moves(it.before(), it.after()));
   }
 
-  /** Whether the origin has deleted a stored row, and has not seen that this was undone. */
+  /** Whether an application has deleted a stored row, and the origin has not seen that undone. */
   boolean isKeptAgainstDelete(RowImage row) {
-    return steps(row).stream().anyMatch(it -> it.kind().isOfOrigin() && it.before().tombstone());
+    return steps(row).stream().anyMatch(it -> it.before().tombstone());
+  }
+
+  /** The origin has deleted a row that stays, because it has got this key. */
+  void addLostDelete(RowImage key) {
+    RowImage row = Decider.ordered(tx, tx.row(key));
+    if (!row.tombstone()) {
+      add(changes.file(), RowEvent.Kind.CORRECTED, row.keyOnly(), row);
+    }
   }
 
   /** Whether a stored row has returned after a delete, and the origin had not seen that. */

@@ -40,10 +40,11 @@ final class GeneratedRacesTest {
    * seen the row under its key. In 2451, a new index refuses the former version of a deferred row.
    * In 3217, a row that an update keeps goes with its parent, and returns with it. In 3478, a child
    * that follows its parent back meets a new index. In 7082, a whole row differs from the one that
-   * it replaces only until it follows its parent.
+   * it replaces only until it follows its parent. In 7167, a key has been corrected since the
+   * position that stands for the unnamed deferred keys.
    */
   @ParameterizedTest
-  @ValueSource(longs = {207, 2451, 3217, 3478, 7082})
+  @ValueSource(longs = {207, 2451, 3217, 3478, 7082, 7167})
   void rareRace_endsWell(long seed) throws SQLException {
     try (RaceTrial trial = new RaceTrial(directory, seed, Set.of())) {
       for (int i = 0; i < 20; i++) {
