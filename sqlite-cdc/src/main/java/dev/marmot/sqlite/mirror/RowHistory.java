@@ -445,6 +445,11 @@ public final class RowHistory {
     return steps(row).stream().anyMatch(it -> Change.moves(it.before(), it.after()));
   }
 
+  /** The same, or it has returned under another key than that of its delete. */
+  boolean hasHadOtherKey(RowImage row) {
+    return steps(row).stream().anyMatch(it -> !it.before().key().equals(it.after().key()));
+  }
+
   /**
    * Adds what later change sets need to know. A row leaves a key before another one arrives there,
    * so that no event is taken for a later one of that row.

@@ -48,7 +48,7 @@ record UpdatedRows(MergeTarget target, Draft draft, RowHistory history, Applying
 
   /** The write would double a row that has left the key, or remove an old one that has got it. */
   private boolean meetsChangedKey(RowImage update, RowImage ordered) {
-    return history.hasMoved(ordered)
+    return history.hasHadOtherKey(ordered)
         || history
             .departure(update)
             .flatMap(history::successor)

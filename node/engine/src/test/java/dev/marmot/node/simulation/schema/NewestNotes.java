@@ -1,8 +1,10 @@
 package dev.marmot.node.simulation.schema;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -12,8 +14,13 @@ import java.util.stream.Stream;
 final class NewestNotes {
   private final List<Write> writes = new ArrayList<>();
 
-  /** A commit that has written a row, and perhaps its note. */
-  record Write(String row, int node, long millis, String before, String after, List<String> key) {
+  /**
+   * A commit that has written a row, and perhaps its note.
+   *
+   * @param claims its key and its code, by either of which another row can replace it
+   */
+  record Write(
+      String row, int node, long millis, String before, String after, Set<List<String>> claims) {
     boolean setsNote() {
       return !before.equals(after);
     }
@@ -55,7 +62,7 @@ final class NewestNotes {
    * then all have the newest time.
    *
    * @param whole whether any write of its row replaces the note
-   * @param replaced whether another row under its key can, too
+   * @param replaced whether another row with its key or code can, too
    */
   boolean mayLose(String row, String note, boolean whole, boolean replaced) {
     return setting(note).stream()
@@ -63,7 +70,9 @@ final class NewestNotes {
             loser ->
                 writes.stream()
                     .filter(
-                        it -> it.row().equals(row) || (replaced && it.key().equals(loser.key())))
+                        it ->
+                            it.row().equals(row)
+                                || (replaced && !Collections.disjoint(it.claims(), loser.claims())))
                     .filter(it -> it.node() != loser.node())
                     .filter(
                         it ->

@@ -23,6 +23,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
@@ -356,9 +357,21 @@ final class RaceTrial implements AutoCloseable {
           if (!row.equals(before.get(name)) || named.test(row)) {
             notes.wrote(
                 new NewestNotes.Write(
-                    name, id, millis, old.version().note(), row.version().note(), key(row)));
+                    name,
+                    id,
+                    millis,
+                    old.version().note(),
+                    row.version().note(),
+                    Set.of(key(row), code(row))));
           }
         });
+  }
+
+  private static List<String> code(Row row) {
+    return List.of(
+        row.table(),
+        "code",
+        Splitter.on(',').splitToList(row.text()).get(2).toLowerCase(Locale.ROOT));
   }
 
   private List<String> key(Row row) {
