@@ -83,9 +83,11 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
         now = ineffective(image, unchanged);
       } else if (now != null && !now.edit().replaces()) {
         now = applying.own() ? ineffective(image, now) : withReplacement(now.content(), Edit.NONE);
-      } else if (now == null && unchanged != null) {
+      } else if (now != null) {
+        now = image.edit().replaces() ? now : withReplacement(now.content(), now.edit());
+      } else if (unchanged != null) {
         now = untaken(image, unchanged);
-      } else if (now == null) {
+      } else {
         now = overridden.getOrDefault(key, merged.getOrDefault(key, image));
         ReplicaRow row = applying.own() ? null : tx.row(now);
         if (row != null && !newKeys.contains(key) && isPlain(row, undisturbed)) {
