@@ -405,6 +405,9 @@ public final class Decider {
       }
     }
     boolean joins = !change.isNew() && !Change.moves(change.former(), change.wanted());
+    if (joins) {
+      draft.joins(arrived.sent().content());
+    }
     boolean replacesNothing =
         joins ? arrived.sent().edit().hasMovedValues() : taken || sent.hasLeft(arrived.sent());
     outcomes.add(
@@ -456,7 +459,7 @@ public final class Decider {
     Optional<RowImage> first =
         gone.flatMap(history::successor).filter(it -> !ordered(tx, tx.row(it)).tombstone());
     if (first.filter(it -> it.keyHash() == row.keyHash()).isPresent()) {
-      draft.joins(row);
+
       return mergeMoved(insert, arrived).orElseGet(() -> add(arrived, row));
     }
     Change change = draft.fit().add(row.keyOnly(), row, Change.Source.WRITE);

@@ -41,11 +41,12 @@ final class GeneratedRacesTest {
    * In 3217, a row that an update keeps goes with its parent, and returns with it. In 3478, a child
    * that follows its parent back meets a new index. In 7082, a whole row differs from the one that
    * it replaces only until it follows its parent. In 7167, a key has been corrected since the
-   * position that stands for the unnamed deferred keys. In 10019, a deleted row returns under the
-   * key of one that another node updates.
+   * position that stands for the unnamed deferred keys. In 7740, a parent gets the key that the
+   * mirror has given it already. In 10019, a deleted row returns under the key of one that another
+   * node updates.
    */
   @ParameterizedTest
-  @ValueSource(longs = {207, 2451, 3217, 3478, 7082, 7167, 10019})
+  @ValueSource(longs = {207, 2451, 3217, 3478, 7082, 7167, 7740, 10019})
   void rareRace_endsWell(long seed) throws SQLException {
     try (RaceTrial trial = new RaceTrial(directory, seed, Set.of())) {
       for (int i = 0; i < 20; i++) {
