@@ -88,7 +88,6 @@ public final class Corrections {
                 .filter(row -> !changes.unfinished() || isUnseen(row.keyHash()))
                 .toList()
             : List.of();
-
     if (refused.isEmpty() && incomplete.isEmpty()) {
       return Decision.NONE;
     }
@@ -105,7 +104,7 @@ public final class Corrections {
             version = RowPatches.apply(version, tx.row(inverse).image());
             versions.add(orphans.withPresentParents(version, row));
           }
-          if (history.isNew(row) || history.isKeptAgainstDelete(row)) {
+          if (history.isNew(row) || history.isBack(row)) {
             versions.add(row.keyOnly());
           }
           return versions;
@@ -179,7 +178,6 @@ public final class Corrections {
       return;
     }
     List<RowImage> earlier = versions.before(row);
-
     if (earlier.stream().anyMatch(RowImage::tombstone) && isRefused(row)) {
       removeNew(change, row);
       return;

@@ -417,11 +417,6 @@ public final class RowHistory {
         .anyMatch(it -> it.kind().isOfOrigin() && Change.moves(it.before(), it.after()));
   }
 
-  /** Whether an application has deleted a stored row, and the origin has not seen that undone. */
-  boolean isKeptAgainstDelete(RowImage row) {
-    return steps(row).stream().anyMatch(it -> it.before().tombstone());
-  }
-
   /** The origin has deleted a row that stays, because it has got this key. */
   void addLostDelete(RowImage key) {
     RowImage row = Decider.ordered(tx, tx.row(key));
@@ -430,9 +425,11 @@ public final class RowHistory {
     }
   }
 
-  /** Whether a stored row has returned after a delete, and the origin had not seen that. */
+  /**
+   * Whether a stored row has stayed or returned against a delete, and the origin had not seen that.
+   */
   boolean isBack(RowImage row) {
-    return steps(row).stream().anyMatch(it -> !it.kind().isOfOrigin() && it.before().tombstone());
+    return steps(row).stream().anyMatch(it -> it.before().tombstone());
   }
 
   /** Like {@link #isInserted}, but not for an old row that has got another key. */
