@@ -114,7 +114,9 @@ final class Outcomes {
       } else if (!now.tombstone()
           && row.change().filter(this::returnsInPlaceOfAnother).isPresent()) {
         merged.add(now.content().edited(Edit.INSERT, false));
-      } else if (net != null && !net.edit().newKey().equals(image.edit().newKey())) {
+      } else if (net != null
+          && fit.formerly(image).isPresent()
+          && !net.edit().newKey().equals(image.edit().newKey())) {
         merged.add(net);
       } else if (!Change.same(now, image)) {
         merged.add(now);
