@@ -488,11 +488,16 @@ public final class Decider {
       }
       return;
     }
-    Optional<RowImage> occupant = row.stored();
+    Optional<RowImage> stored = row.stored();
     row.unhold();
-    occupant
+    stored
+        .or(() -> Optional.ofNullable(rejected))
         .filter(it -> draft.fit().under(it).isEmpty() && !isUnseen(it, image))
-        .ifPresent(it -> draft.fit().add(it, it.keyOnly(), Change.Source.WRITE));
+        .ifPresent(
+            it ->
+                draft
+                    .fit()
+                    .add(it, it.keyOnly(), Change.Source.WRITE, stored.orElse(it.keyOnly())));
   }
 
   /** Whether the origin's file has not had this row under the key of its insert. */

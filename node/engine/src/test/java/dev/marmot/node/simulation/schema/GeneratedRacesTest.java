@@ -43,10 +43,10 @@ final class GeneratedRacesTest {
    * it replaces only until it follows its parent. In 7167, a key has been corrected since the
    * position that stands for the unnamed deferred keys. In 7740, a parent gets the key that the
    * mirror has given it already. In 10019, a deleted row returns under the key of one that another
-   * node updates.
+   * node updates. In 10579, a lost insert replaces a row that a new index has taken out.
    */
   @ParameterizedTest
-  @ValueSource(longs = {207, 2451, 3217, 3478, 7082, 7167, 7740, 10019})
+  @ValueSource(longs = {207, 2451, 3217, 3478, 7082, 7167, 7740, 10019, 10579})
   void rareRace_endsWell(long seed) throws SQLException {
     try (RaceTrial trial = new RaceTrial(directory, seed, Set.of())) {
       for (int i = 0; i < 20; i++) {
