@@ -60,6 +60,9 @@ public final class Corrections {
   /** Those that have pushed out others to return to an earlier version. */
   private final Set<Change> pushing = new HashSet<>();
 
+  /** By key hash. None returns twice, so the correction ends. */
+  private final Set<Long> returnedParents = new HashSet<>();
+
   /**
    * The earlier versions of a row, the newest first; a tombstone if it is new, or has stayed
    * against a delete.
@@ -194,6 +197,10 @@ public final class Corrections {
     Optional<RowImage> back =
         part.filter(it -> !isRefused(it)).isEmpty() ? underFormerKey(row) : Optional.empty();
     RowImage next = back.orElse(part.orElse(row));
+    if (isRefused(next) && returnParent(row)) {
+      place(change, versions);
+      return;
+    }
     if (back.isPresent()) {
       draft.log(change, row, Reason.UNDONE, winner(row), Optional.empty());
     } else if (!next.sameContent(row)) {
@@ -222,6 +229,28 @@ public final class Corrections {
     return Optional.of(oldest)
         .filter(it -> push(it, versions, _ -> true))
         .map(it -> last ? it : draft.groups(row).validPart(row, it, this::isRefused));
+  }
+
+  /** Undoes the update of a parent whose cascade has given a row its refused values. */
+  private boolean returnParent(RowImage child) {
+    RowImage former =
+        orphans
+            .formerParents(child)
+            .filter(it -> !isRefused(it) && returnedParents.add(it.keyHash()))
+            .findFirst()
+            .orElse(null);
+    if (former != null) {
+      RowImage parent = tx.row(former).stored().orElseThrow();
+      Change change = draft.of(parent);
+      draft.log(
+          change,
+          RowPatches.losing(parent, former),
+          Reason.UNDONE,
+          changes.origin(),
+          Optional.empty());
+      write(change, former);
+    }
+    return former != null;
   }
 
   /** The row under a key that it has had, if it fits there. */

@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * In the mirror, decides about the children whose parents a concurrent write has taken
@@ -138,6 +139,28 @@ final class OrphanRules {
       }
     }
     return next;
+  }
+
+  /** The parents that a row has followed, with the referenced values that they had before. */
+  Stream<RowImage> formerParents(RowImage row) {
+    return target.constraints().from(row.table()).stream().flatMap(it -> formerParents(row, it));
+  }
+
+  private Stream<RowImage> formerParents(RowImage row, Reference reference) {
+    RowImage parent =
+        reference
+            .of(row)
+            .flatMap(reference::parent)
+            .flatMap(it -> tx.row(it).stored())
+            .orElse(null);
+    if (parent == null) {
+      return Stream.empty();
+    }
+    return history.steps(row).stream()
+        .flatMap(step -> reference.of(step.before()).stream())
+        .flatMap(values -> history.departure(reference, values).stream())
+        .filter(event -> event.keepsKey() && event.after().keyHash() == parent.keyHash())
+        .map(event -> before(event, parent, reference.parentPlaces()));
   }
 
   /** Empty if the child has its parent, or its application wanted it to have none. */
