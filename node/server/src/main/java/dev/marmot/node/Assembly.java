@@ -177,6 +177,7 @@ final class Assembly {
                 config.shared(
                     store.settings().map(ClusterSettings::defaults).orElse(SharedOptions.DEFAULT)),
             store::settings,
+            store::enlargedBlocks,
             store.policy()::present));
   }
 

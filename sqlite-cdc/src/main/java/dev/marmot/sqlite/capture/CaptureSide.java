@@ -157,6 +157,11 @@ public final class CaptureSide implements AutoCloseable {
     return Map.copyOf(largeKeys);
   }
 
+  /** See {@link KeyOwnerships#overruns}. Thread-safe. */
+  public Map<String, Long> overruns() {
+    return ownerships.overruns();
+  }
+
   /** For reading outside a capture. */
   public Connection connection() {
     return connection;

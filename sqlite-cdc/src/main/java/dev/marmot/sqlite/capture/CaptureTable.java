@@ -126,7 +126,7 @@ final class CaptureTable implements AutoCloseable, Scratch.Shared {
 
   private RowImage.KeyOwnership ownership(Changed changed) throws SQLException {
     return goesFirst(changed) && changed.key.get(0) instanceof SqliteValue.Int key
-        ? ownerships.of(id(), key.value(), changed.begun)
+        ? ownerships.of(schema, key.value(), changed.begun)
         : RowImage.KeyOwnership.NONE;
   }
 

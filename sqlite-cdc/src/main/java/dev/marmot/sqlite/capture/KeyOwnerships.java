@@ -5,12 +5,16 @@ import dev.marmot.sqlite.file.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.file.keys.Block;
 import dev.marmot.sqlite.file.keys.BlockRule;
 import dev.marmot.sqlite.file.keys.BlockTable;
+import dev.marmot.sqlite.file.keys.KeyLayout;
 import dev.marmot.sqlite.file.triggers.HookSql;
+import dev.marmot.sqlite.schema.Sql;
+import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** Tells in whose block the key of a new row is. Confined to the origin thread. */
@@ -26,12 +30,28 @@ final class KeyOwnerships {
    */
   private final Map<Long, Long> chosen;
 
+  /**
+   * By the number of the table, where the run of consecutive keys began that ends with the largest;
+   * only for a run from an own block.
+   */
+  private final Map<Long, Long> runs = new HashMap<>();
+
+  private final Map<String, Long> overruns = new ConcurrentHashMap<>();
+
   /** Closed with the connection. */
   private @Nullable BlockTable blocks;
 
   KeyOwnerships(Connection connection) throws SQLException {
     this.connection = connection;
     this.chosen = HookSql.largestChosen(connection);
+  }
+
+  /**
+   * By folded name, the keys in the last run that has left one of a table's small blocks.
+   * Thread-safe.
+   */
+  Map<String, Long> overruns() {
+    return Map.copyOf(overruns);
   }
 
   /** A capture begins. */
@@ -42,7 +62,8 @@ final class KeyOwnerships {
   /**
    * @param cause of the key's first change since the last capture
    */
-  KeyOwnership of(long table, long key, ChangeLog.Cause cause) throws SQLException {
+  KeyOwnership of(TableSchema schema, long key, ChangeLog.Cause cause) throws SQLException {
+    long table = schema.id();
     if (!rules.containsKey(table)) {
       if (blocks == null) {
         blocks = new BlockTable(connection);
@@ -51,6 +72,9 @@ final class KeyOwnerships {
     }
     Optional<BlockRule> rule = rules.get(table);
     if (cause.numbered()) {
+      if (key >= KeyLayout.SMALL_FROM && key < KeyLayout.LARGE_FROM) {
+        rule.ifPresent(it -> extendRun(schema, key, it.owns(key)));
+      }
       chosen.merge(table, key, Math::max);
     } else if (key <= chosen.getOrDefault(table, Long.MIN_VALUE)) {
       return KeyOwnership.NONE;
@@ -59,5 +83,16 @@ final class KeyOwnerships {
       return KeyOwnership.NONE;
     }
     return rule.get().owns(key) ? KeyOwnership.OWN : KeyOwnership.FOREIGN;
+  }
+
+  /** Only a statement of several rows goes on beyond a block. */
+  private void extendRun(TableSchema table, long key, boolean owned) {
+    if (chosen.getOrDefault(table.id(), 0L) != key - 1) {
+      runs.remove(table.id());
+    }
+    Long first = owned ? runs.putIfAbsent(table.id(), key) : runs.get(table.id());
+    if (first != null && !owned) {
+      overruns.put(Sql.fold(table.name()), key - first + 1);
+    }
   }
 }

@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.schema;
 
+import com.google.common.collect.Sets;
 import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.db.SqliteError;
 import dev.marmot.sqlite.schema.SqlTokens.Token;
@@ -17,6 +18,12 @@ public final class KeyChecks {
   private static final List<Long> SAMPLES = List.of(3_001L, 999_999_999L, 1_000_000_000L);
 
   private KeyChecks() {}
+
+  /** The names of those among the tables whose keys must have no gaps, for a CHECK or a trigger. */
+  public static Set<String> withoutGaps(Connection connection, Map<String, TableSchema> tables)
+      throws SQLException {
+    return Sets.union(bounded(connection, tables), KeyArithmetic.triggers(tables).keySet());
+  }
 
   /** The names of those among the tables whose INTEGER PRIMARY KEY a CHECK bounds. */
   public static Set<String> bounded(Connection connection, Map<String, TableSchema> tables)

@@ -90,7 +90,7 @@ public final class SchemaReader {
         .link(
             tables,
             Set.copyOf(Autoincrement.tables(connection)),
-            catalog.hasKeyBlocks() ? KeyChecks.bounded(connection, tables) : Set.of(),
+            catalog.hasKeyBlocks() ? KeyChecks.withoutGaps(connection, tables) : Set.of(),
             catalog.hasKeyBlocks());
     Map<String, TableSchema> documents = documents(connection, catalog, maintained, refused);
     known.keySet().retainAll(new HashSet<>(catalog.userTables()));

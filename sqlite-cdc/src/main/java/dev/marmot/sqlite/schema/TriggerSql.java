@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -54,19 +55,31 @@ public record TriggerSql(
    * the statements that write one table.
    */
   public static String insteadOfInsert(String sql, String name, String view, String written) {
+    return "CREATE TEMP TRIGGER %s INSTEAD OF INSERT ON %s %s"
+        .formatted(name, view, writing(sql, Sql.fold(written)::equals));
+  }
+
+  /** The text of a trigger's event, such as {@code UPDATE OF name}. */
+  static String eventText(String sql) {
+    List<Token> tokens = SqlTokens.of(sql);
+    int first = indexOf(tokens, 0, event(tokens).name());
+    return SqlTokens.text(sql, tokens.subList(first, indexOf(tokens, first, "ON")));
+  }
+
+  /** A trigger's condition and body, with only the statements that write the chosen tables. */
+  static String writing(String sql, Predicate<String> chosen) {
     List<Token> tokens = SqlTokens.of(sql);
     int table = indexOf(tokens, 0, "ON") + 1;
     int condition = table + (tokens.get(table + 1).symbol('.') ? 3 : 1);
     int body = bodyStart(tokens);
     StringBuilder text =
-        new StringBuilder("CREATE TEMP TRIGGER %s INSTEAD OF INSERT ON %s ".formatted(name, view));
-    text.append(SqlTokens.text(sql, tokens.subList(condition, body))).append(' ');
+        new StringBuilder(SqlTokens.text(sql, tokens.subList(condition, body))).append(' ');
     int start = body;
     for (int i = body; i < tokens.size(); i++) {
       if (tokens.get(i).symbol(';')) {
         List<String> writes = new ArrayList<>();
         target(tokens, start, writes);
-        if (writes.contains(Sql.fold(written))) {
+        if (writes.stream().anyMatch(chosen)) {
           text.append(SqlTokens.text(sql, tokens.subList(start, i + 1)));
         }
         start = i + 1;

@@ -274,9 +274,9 @@ public final class NodeOptions {
         "N",
         "Rows that one statement can insert within a key block; default "
             + KeyLayout.DEFAULT_RESERVE
-            + ", and "
+            + ", and at first "
             + KeyOwner.LEAST_RESERVE
-            + " in a table whose keys exceed 1,000,000,000. A value that is set holds for all keys, which grow in proportion."
+            + " for keys between 1,000,000,000 and 2^31. A value that is set holds for all keys, which grow in proportion."
             + SHARED);
   }
 

@@ -7,6 +7,7 @@ import dev.marmot.sqlite.file.db.Statements;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.DeclaredColumns;
 import dev.marmot.sqlite.schema.ForeignKey;
+import dev.marmot.sqlite.schema.KeyArithmetic;
 import dev.marmot.sqlite.schema.KeyChecks;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
@@ -22,6 +23,7 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -34,11 +36,13 @@ final class TableCheck {
   private final Connection connection;
   private final DatabaseSchema schema;
   private final Findings findings;
+  private final Map<String, String> consecutive;
 
   TableCheck(Connection connection, DatabaseSchema schema, Findings findings) {
     this.connection = connection;
     this.schema = schema;
     this.findings = findings;
+    this.consecutive = KeyArithmetic.triggers(schema.tables());
   }
 
   void run() throws SQLException {
@@ -108,6 +112,13 @@ final class TableCheck {
               + " adds an empty index, which `sqlite-utils transform` asks you to drop first, and"
               + " with which SQLite opens no blob of the table for writing",
           "do not store its rowids, or declare a key; see docs/concepts/keys.md");
+    } else if (consecutive.containsKey(table.name())) {
+      findings.warning(
+          Topic.NUMBERED,
+          subject,
+          "trigger %s computes with its keys, so they stay consecutive: rows that nodes insert at the same time get the same key, and one goes to the conflict log"
+              .formatted(consecutive.get(table.name())),
+          "insert on one node only, or let the trigger count rows with ORDER BY and LIMIT" + KEYS);
     } else if (bounded.contains(table.name())) {
       findings.note(
           subject,

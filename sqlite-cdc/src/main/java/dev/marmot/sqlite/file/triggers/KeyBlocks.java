@@ -100,7 +100,7 @@ public final class KeyBlocks {
     if (layout.isEmpty()) {
       return tables;
     }
-    Set<String> bounded = KeyChecks.bounded(connection, schema.tables());
+    Set<String> bounded = KeyChecks.withoutGaps(connection, schema.tables());
     for (TableSchema table : schema.tables().values()) {
       if (table.keyKind() == KeyKind.ROWID_ALIAS
           && !layout.get().except().match(table.name())
@@ -137,7 +137,7 @@ public final class KeyBlocks {
           && blocks.stream()
               .allMatch(
                   block ->
-                      layout.filter(it -> it.has(block.rule())).isPresent()
+                      layout.filter(it -> it.has(block)).isPresent()
                           && tables.contains(block.table())
                           && schema.table(block.table()).orElseThrow().id() == block.number());
     }

@@ -369,6 +369,14 @@ public final class SqliteReplicaStore implements ReplicaStore {
     return sides().memory().settings();
   }
 
+  /**
+   * The settings to propose, if statements of this file's application have overrun small key
+   * blocks.
+   */
+  public Optional<ClusterSettings> enlargedBlocks() {
+    return settings().flatMap(it -> it.fitting(sides().capture().overruns()));
+  }
+
   /** The merge policy, and what merging costs. */
   public PolicyView policy() {
     return new PolicyView(file);

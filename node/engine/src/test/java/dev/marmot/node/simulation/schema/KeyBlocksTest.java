@@ -297,7 +297,7 @@ final class KeyBlocksTest {
   @Test
   void keyReserve_keepsLargeBlocksForLargeKeys_alsoOnANodeThatWasStopped() throws SQLException {
     start();
-    step(1, TABLE + "; INSERT INTO k(id) VALUES(5000000000)");
+    step(1, TABLE + "; INSERT INTO k(id) VALUES(1500000000)");
     trial.node(3).kill();
     trial.node(1).changeSettings(new SharedOptions(OptionalInt.of(500), TablePatterns.NONE, 100));
     trial.rest(1, 2);

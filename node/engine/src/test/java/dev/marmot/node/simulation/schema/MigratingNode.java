@@ -218,6 +218,13 @@ final class MigratingNode implements AutoCloseable {
     life().origin().propose(Fence.newBuilder().setSettings(next).build());
   }
 
+  void enlargeBlocks() {
+    store()
+        .enlargedBlocks()
+        .ifPresent(
+            it -> life().origin().propose(Fence.newBuilder().setSettings(it.text()).build()));
+  }
+
   /** Begins a snapshot whose copy goes on with this process's logs. */
   Donation donate() {
     Life now = life();

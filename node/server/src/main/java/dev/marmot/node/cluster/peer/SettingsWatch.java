@@ -36,13 +36,19 @@ public final class SettingsWatch implements AutoCloseable {
   private final Supplier<SharedOptions> own;
   private final Supplier<Optional<ClusterSettings>> cluster;
   private final Supplier<MergePolicy> policy;
+  private final Supplier<Optional<ClusterSettings>> enlarged;
   private final PeerRounds rounds;
 
+  /**
+   * @param enlarged the settings with the key blocks that this node's application needs
+   */
   public SettingsWatch(
       NodeId self,
       Supplier<SharedOptions> own,
       Supplier<Optional<ClusterSettings>> cluster,
+      Supplier<Optional<ClusterSettings>> enlarged,
       Supplier<MergePolicy> policy) {
+    this.enlarged = enlarged;
     this.policy = policy;
     this.own = own;
     this.cluster = cluster;
@@ -67,6 +73,7 @@ public final class SettingsWatch implements AutoCloseable {
 
   private void round(RaftNode raft, List<Member> others, Consumer<Fence> propose) {
     orderRestoredPolicy(propose);
+    enlarged.get().map(this::fence).ifPresent(propose);
     Optional<ClusterSettings> present = cluster.get();
     SharedOptions mine = own.get();
     if (present.filter(it -> it.options().equals(mine)).isPresent() && !isUnordered(present)) {

@@ -79,9 +79,8 @@ public final class KeyWatch implements AutoCloseable {
   }
 
   private static String shrinks(String table) {
-    return ("table %s: its keys are past half of %d, from where a statement can insert only %d rows"
-            + " within a key block; if the application has 64-bit keys, start all nodes with"
-            + " --key-reserve %d; otherwise keep its statements that small")
+    return ("table %s: its keys are past half of %d, from where key blocks have room for statements of only %d rows"
+            + " until one overruns them; if the application has 64-bit keys, start all nodes with --key-reserve %d")
         .formatted(table, KeyLayout.SMALL_FROM, KeyOwner.LEAST_RESERVE, KeyLayout.DEFAULT_RESERVE);
   }
 
