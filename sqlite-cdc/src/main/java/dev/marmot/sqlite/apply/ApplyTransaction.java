@@ -113,6 +113,11 @@ public final class ApplyTransaction implements AutoCloseable {
     return table == null ? new RowWithoutTable(rows, image) : TableRow.of(rows, table, image, fit);
   }
 
+  /** See {@link ReplicaRow#left}. */
+  public void rowsHaveLeft() {
+    open.run("note changed keys", side.triggers().local()::applyMoves);
+  }
+
   /** These rows of another node are about to be written; many of one table suspend its triggers. */
   public void expect(List<RowImage> images) {
     if (!images.isEmpty()) {

@@ -3,6 +3,7 @@ package dev.marmot.sqlite.apply;
 import dev.marmot.sqlite.Held;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
+import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.WriteResult;
 import java.util.List;
 import java.util.Optional;
@@ -110,6 +111,19 @@ public abstract sealed class ReplicaRow permits TableRow, RowWithoutTable {
   public boolean isWrittenLast() {
     return false;
   }
+
+  /** Whether tables that do not replicate follow the rows of its table. */
+  public boolean isFollowedLocally() {
+    return false;
+  }
+
+  /**
+   * Tells those tables that the row which had the key has left it. Call {@link
+   * ApplyTransaction#rowsHaveLeft} after the last such row.
+   *
+   * @param newKey empty if it is gone
+   */
+  public void left(List<SqliteValue> newKey) {}
 
   /** What stands under the key, in the shape of this node's schema. */
   public abstract Optional<RowImage> stored();

@@ -96,6 +96,21 @@ final class TableRow extends ReplicaRow {
   }
 
   @Override
+  public boolean isFollowedLocally() {
+    return in.side().triggers().local().follow(table.schema().name());
+  }
+
+  @Override
+  public void left(List<SqliteValue> newKey) {
+    List<SqliteValue> key = values;
+    if (key != null && isFollowedLocally()) {
+      open.run(
+          "note a changed key",
+          () -> in.side().triggers().local().left(table.schema(), key, newKey));
+    }
+  }
+
+  @Override
   public Optional<RowImage> stored() {
     StoredRow row = find();
     return row == null ? Optional.empty() : Optional.of(table.image(row, image()));

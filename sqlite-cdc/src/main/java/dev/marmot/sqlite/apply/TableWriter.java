@@ -232,6 +232,8 @@ public final class TableWriter implements AutoCloseable {
     }
     written(from);
     written(to);
+    triggers.local().left(schema, from, to);
+    triggers.local().applyMoves();
   }
 
   /**

@@ -1,6 +1,7 @@
 package dev.marmot.sqlite.apply;
 
 import com.google.common.collect.MapMaker;
+import dev.marmot.sqlite.apply.local.LocalFollower;
 import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.db.SqliteError;
 import dev.marmot.sqlite.file.db.Statements;
@@ -52,10 +53,12 @@ public final class TriggerSuspension {
       new MapMaker().weakKeys().makeMap();
 
   private final DeleteFlags flags;
+  private final LocalFollower local;
   private boolean changed;
 
   TriggerSuspension(Connection connection, InstantSource clock) {
     this.flags = new DeleteFlags(connection);
+    this.local = new LocalFollower(connection);
     this.connection = connection;
     this.clock = clock;
   }
@@ -63,6 +66,11 @@ public final class TriggerSuspension {
   /** Tables that were last written past their search index, when, and why. Thread-safe. */
   public Map<String, Passed> passedIndexes() {
     return Map.copyOf(passedIndexes);
+  }
+
+  /** What the suspended triggers, and foreign keys, still do here. */
+  public LocalFollower local() {
+    return local;
   }
 
   /** Nothing is suspended any more: the transaction is over. */
@@ -80,6 +88,7 @@ public final class TriggerSuspension {
     if (table.shadow().isPresent()) {
       flags.watch();
     }
+    local.watch(table);
     suspend(table.name(), table.userTriggers());
   }
 

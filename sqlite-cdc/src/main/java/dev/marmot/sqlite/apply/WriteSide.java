@@ -2,6 +2,7 @@ package dev.marmot.sqlite.apply;
 
 import dev.marmot.sqlite.MergeRule;
 import dev.marmot.sqlite.ReplicaState;
+import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.capture.watch.OwnCommits;
 import dev.marmot.sqlite.file.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.file.bookkeeping.BookkeepingMemory;
@@ -19,8 +20,11 @@ import dev.marmot.sqlite.file.ddl.state.SchemaMemory;
 import dev.marmot.sqlite.file.kept.KeptRows;
 import dev.marmot.sqlite.file.table.TableSet;
 import dev.marmot.sqlite.file.triggers.Hooks;
+import dev.marmot.sqlite.schema.CanonicalKey;
+import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
@@ -363,6 +367,9 @@ public final class WriteSide implements AutoCloseable {
     }
     again.begin();
     guard.begin();
+    if (again.sends()) {
+      triggers.local().begin(tables().schema());
+    }
     settled.settle(newest);
     if (later) {
       pending.readLater(tracker.changeLog(), tracker.tables(), applied, newest, merging);
@@ -478,6 +485,7 @@ public final class WriteSide implements AutoCloseable {
   /** {@code confirm} runs when nothing but the commit is left, and may throw. */
   public void commit(ReplicaState state, Runnable confirm) throws SQLException {
     kept.conflicts().trim();
+    followLocally();
     triggers.restore(tracker.schemaVersion());
     guard.end(newest);
     again.log(connection, merging);
@@ -497,6 +505,18 @@ public final class WriteSide implements AutoCloseable {
     settings.committed();
     settled.committed();
     seqFloor = Math.max(seqFloor, pending.committed());
+  }
+
+  private void followLocally() throws SQLException {
+    for (var table : triggers.local().leaking().entrySet()) {
+      triggers.suspend(table.getKey(), table.getValue());
+    }
+    triggers.local().run(kept.held().any() ? Optional.of(this::isHeld) : Optional.empty());
+  }
+
+  private boolean isHeld(TableSchema table, List<SqliteValue> key) throws SQLException {
+    CanonicalKey keys = new CanonicalKey(table, tables().schema().encoding());
+    return kept.held().get(table.name(), keys.keyHash(keys.encode(key))).isPresent();
   }
 
   /** Undoes everything since {@link #begin}, whatever state SQLite left the transaction in. */

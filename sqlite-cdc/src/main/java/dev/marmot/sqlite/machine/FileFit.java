@@ -96,6 +96,7 @@ final class FileFit implements Fit.Rules {
       written = fit.write(this);
     }
     keys.values().forEach(this::finish);
+    tx.rowsHaveLeft();
   }
 
   private void add(ReplicaRow row) {
@@ -336,6 +337,9 @@ final class FileFit implements Fit.Rules {
   private void finish(Key key) {
     ReplicaRow row = tx.row(key.ordered());
     boolean taken = isTaken(key);
+    if (taken && key.ordered().edit().replaces() && !key.change().orElseThrow().isNew()) {
+      row.left(key.ordered().edit().newKey());
+    }
     if (taken && row.pending().isEmpty()) {
       row.unhide();
       row.unskip();

@@ -238,7 +238,10 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
 
   /** Whether nothing in this file can keep another node's row out, or be kept out by it. */
   private boolean isPlain(ReplicaRow row, boolean undisturbed) {
-    if (row.hasUniqueIndexes() || row.isWrittenLast() || target().isAlteredHere(row)) {
+    if (row.hasUniqueIndexes()
+        || row.isWrittenLast()
+        || row.isFollowedLocally()
+        || target().isAlteredHere(row)) {
       return false;
     }
     return undisturbed

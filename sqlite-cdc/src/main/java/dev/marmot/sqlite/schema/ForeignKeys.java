@@ -66,7 +66,7 @@ public final class ForeignKeys {
    *
    * @param tables that replicate, by name
    * @param sequences tables with AUTOINCREMENT
-   * @param bounded tables whose key a CHECK bounds, so that it has no room to move
+   * @param bounded tables whose keys must have no gaps, and so no room to move
    * @param blocks whether the file is set up for key blocks, as it is while several nodes choose
    *     keys
    */

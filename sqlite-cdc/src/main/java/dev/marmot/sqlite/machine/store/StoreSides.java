@@ -414,6 +414,7 @@ record StoreSides(
     List<String> warnings = new ArrayList<>(dropped.stream().toList());
     Warnings.keysWithNull(capture.keysWithNull(), warnings);
     Warnings.passedIndexes(write.triggers().passedIndexes(), warnings);
+    Warnings.notFollowed(write.triggers().local().failures(), warnings);
     write.merging().lastWarnings().forEach(entry -> warnings.add(Warnings.of(entry)));
 
     Warnings.largeKeys(capture.largeKeys(), warnings);

@@ -120,6 +120,15 @@ final class Warnings {
                     + " INTO name(name) VALUES('rebuild'); a restart clears this warning"));
   }
 
+  /** By replicated table, why the tables that do not replicate could not follow it. */
+  static void notFollowed(Map<String, String> tables, List<String> warnings) {
+    tables.forEach(
+        (table, reason) ->
+            warnings.add(
+                "table %s: a trigger or foreign key could not change an excluded table after another node's write (%s), so that table may have outdated rows here; correct the schema and those rows; a restart clears this warning"
+                    .formatted(table, reason)));
+  }
+
   private static String differingIndex(String index, String reason) {
     return ("search index %s differs from that of the node that changed it: %s; drop it, then"
             + " create it again with insert triggers or a content table that give all its content")

@@ -86,6 +86,7 @@ final class MergeScriptsTest {
     read("/key-rules.txt", scripts);
     read("/size-rules.txt", scripts);
     read("/migration-rules.txt", scripts);
+    read("/excluded-rules.txt", scripts);
     return scripts;
   }
 
@@ -157,6 +158,10 @@ final class MergeScriptsTest {
       return node.withKeyBlocks(
           TablePatterns.NONE, ProtocolRules.ALL.windowKeys(), OptionalInt.of(4));
     }
+    if (script.contains("excluding")) {
+      return node.withKeyBlocks(
+          TablePatterns.of(List.of("own_*")), ProtocolRules.ALL.windowKeys(), OptionalInt.empty());
+    }
     if (script.contains("tiny window")) {
       return node.withKeyBlocks().withWindow(5, 200);
     }
@@ -206,7 +211,16 @@ final class MergeScriptsTest {
   private void play(MergingCluster cluster, String line) throws Exception {
     String[] words = line.split(" ", 3);
     switch (words[0]) {
-      case "rest", "feed", "restored", "blocks", "small", "tiny", "fixed", "cascading", "parts" ->
+      case "rest",
+          "feed",
+          "restored",
+          "blocks",
+          "small",
+          "tiny",
+          "fixed",
+          "cascading",
+          "parts",
+          "excluding" ->
           cluster.rest();
 
       case "mirror" -> losesMirror = true;
