@@ -118,7 +118,10 @@ Exit code 0: all nodes are scraped, and a difference and a dead node raise their
              or failures(servers), "three ready nodes in Prometheus", 60, 0.5)
         expect("nodes that have exited", str(failures(servers)), "[]")
         prometheus.expect_alerts("a healthy cluster", [])
-        gamma.do("sqlite3 -cmd '.timeout 60000' -cmd '.dbconfig enable_trigger off' shop.db 'UPDATE words SET n = 2'")
+        # In the file alone, it would count as a write.
+        gamma.do("sqlite3 -cmd '.timeout 60000' -cmd '.dbconfig enable_trigger off' shop.db"
+                 " \"ATTACH '$(find ~ -path '*/mirror/*.db')' AS mirror; BEGIN IMMEDIATE;"
+                 " UPDATE main.words SET n = 2; UPDATE mirror.words SET n = 2; COMMIT\"")
         alpha.do("marmot verify", 5)
         prometheus.expect_alerts("a difference", ["MarmotNodesDiffer"])
         beta.do("marmot verify --repair")

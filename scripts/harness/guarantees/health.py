@@ -13,7 +13,9 @@ from .history import Anomaly
 # For this load; the heap is 256 MiB.
 BOUNDS = {"memory, MiB": 640, "write-ahead log, MiB": 256, "raft logs, MiB": 1024, "rows of the change log": 50_000,
           "write-ahead logs in the node's directory, MiB": 256}
-ERROR = re.compile(r"(?m)^(?:\S+ ERROR |Exception in thread).*(?:\n[a-z]\S*(?:Exception|Error).*(?:\n\tat .*){0,4})?")
+# No load bypasses the triggers, so the search for such writes must find none.
+ERROR = re.compile(r"(?m)^(?:\S+ ERROR |Exception in thread|\S+ \w+ +MissedWriteSearch )"
+                   r".*(?:\n[a-z]\S*(?:Exception|Error).*(?:\n\tat .*){0,4})?")
 
 
 def failures_and_errors(cluster: Cluster) -> list[Anomaly]:

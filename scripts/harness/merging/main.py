@@ -10,12 +10,13 @@ from typing import Callable
 from .. import command, network
 from ..feeding import strict
 from ..migrating.single_writer import print_problems
-from . import backlog, bulk, counters, hot, lag, large, memory, parents, passwords, restarts, shop, site
+from . import backlog, bulk, bypass, counters, hot, lag, large, memory, parents, passwords, restarts, shop, site
 from .trial import Outcome, Trial
 
 SCENARIOS: dict[str, Callable[[Trial], Outcome]] = {
     "counter": counters.counter, "transfers": counters.transfers, "parents": parents.parents, "shop": shop.shop,
     "site": site.site, "django": passwords.django, "memory": memory.partition, "bulk": bulk.bulk,
+    "bypass": bypass.bypass, "search": bypass.search,
     "backlog": backlog.backlog, "hot": hot.hot, "lag": lag.lag, "large": large.large, "restarts": restarts.restarts}
 
 
@@ -46,24 +47,26 @@ Writes the same rows on all three nodes of a new cluster, while one node after a
   site       posts keep their ids through three table rebuilds; a hit counter, a cache and a stale expiry job
   django     {passwords.USERS:,} passwords change while their users log in on the other nodes
   bulk       Django and Sequelize insert {bulk.ROWS:,} rows, up to 1,000 at once; each keeps its key and its parent
+  bypass     blob writes and others that no trigger sees replicate, also with a primary; lost pages do not
   memory     one node rewrites a large table during a partition of --minutes
   backlog    a node returns with {backlog.SIZES[0]:,} rows, then with {backlog.SIZES[1]:,}; prints both times
   hot        all write the same three rows for --minutes, without partitions; prints how the lag develops
   lag        two nodes lag by --rows row writes, and their conflicts end as after a small lag; prints times and memory
+  search     prints how long a node compares a file of --rows rows with its mirror
   large      a --transaction of so many rows meets a small write, and ends as a small one does; prints times
   restarts   each node updates its own column of shared rows through restarts, kills, power cuts and
              returns by snapshot, without partitions; no update is lost (needs a C compiler)
 
 Needs Linux, root and iproute2. Exit code 0: no problem was found.""")
-    parser.add_argument("names", nargs="*", metavar="NAME", help="the scenarios to run (all but the last three)")
+    parser.add_argument("names", nargs="*", metavar="NAME", help="the scenarios to run (all but the last four)")
     parser.add_argument("--kills", action="store_true", help="also kill Marmot")
     parser.add_argument("--overwrite", action="store_true", help="turn merging off, so that the checks fail")
     parser.add_argument("--minutes", type=float, default=2, help="hot, memory: how long (%(default)s)")
-    parser.add_argument("--rows", type=int, default=lag.ROWS, help="lag: how many are written (%(default)s)")
+    parser.add_argument("--rows", type=int, default=lag.ROWS, help="lag, search: how many are written (%(default)s)")
     parser.add_argument("--transaction", type=int, default=large.ROWS, help="large: its rows (%(default)s)")
     parser.add_argument("--faults", type=int, default=100, help="restarts: how many (%(default)s)")
     parser.add_argument("--seed", type=int, default=random.randrange(1_000_000),
-                        help="restarts: decides the faults and their nodes (a random one)")
+                        help="bypass, restarts: decides the writes or faults, and their nodes (a random one)")
     return parser
 
 
@@ -77,7 +80,7 @@ def main() -> None:
         parser.error(f"--rows: must be above {lag.SMALL} (got {chosen.rows})")
     if chosen.transaction <= large.SMALL:
         parser.error(f"--transaction: must be above {large.SMALL} (got {chosen.transaction})")
-    usual = [name for name in SCENARIOS if name not in ("lag", "large", "restarts")]
+    usual = [name for name in SCENARIOS if name not in ("lag", "search", "large", "restarts")]
     names = command.scenarios(parser, chosen.names or usual, SCENARIOS, chosen.dir)
     with command.folder(chosen.dir, "check") as home:
         if "django" in names:

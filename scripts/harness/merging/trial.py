@@ -139,8 +139,10 @@ class Trial(Cluster):
         """The table's entries in the conflict logs of all nodes."""
         return [entry for node in self.nodes for entry in node.conflicts() if entry["table"] == table]
 
-    def outcome(self, remark: str, problems: list[str]) -> Outcome:
-        """Adds what every scenario demands: equal files whose foreign keys hold."""
+    def outcome(self, remark: str, problems: list[str], bypassed: bool = False) -> Outcome:
+        """Adds what every scenario demands: equal files whose foreign keys hold, and that follow their mirrors."""
+        problems += [f"{node.name} has differed from its mirror" for node in self.nodes
+                     if not bypassed and "MissedWriteSearch" in node.said()]
         first, *others = self.nodes
         expected = contents.read(first.db)
         for node in others:

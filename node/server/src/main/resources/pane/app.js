@@ -61,7 +61,7 @@ function questions(asked, status, act, close) {
       [["Replay", "main", answer("Replay started.", () => changeSink(asked.sink, "replay", "&from=snapshot"))],
         ["Remove", "danger", answer("Sink removed.", () => changeSink(asked.sink, "remove"))]]];
     case "verify": return ["Verify that all nodes have the same data?", "Verification reads all data on every node. Writes continue meanwhile.",
-      [["Verify", "main", () => { close(); act((found) => found.report.equal ? `All nodes have the same ${found.report.directory ? `${count(found.report.files)} files` : `${count(found.report.rows)} rows`}.` : "Nodes differ or did not answer. Run marmot verify for details.",
+      [["Verify", "main", () => { close(); act((found) => found.report.equal ? `All nodes have the same ${found.report.directory ? `${count(found.report.files)} files` : `${count(found.report.rows)} rows`}.` : "Nodes differ, keep rows to themselves, or did not answer. Run marmot verify for details.",
         (tell) => work("/api/v1/verify", tell)); }]]];
     default: return [`Choose the leader of ${asked.log.name}`, "The node keeps the leadership until it fails or you rebalance.",
       status.members.map((member) => {

@@ -32,6 +32,7 @@ import dev.marmot.node.cluster.start.Startup;
 import dev.marmot.node.cluster.start.Startup.Prepared;
 import dev.marmot.node.cluster.start.Version;
 import dev.marmot.node.cluster.verify.LeftOutRows;
+import dev.marmot.node.cluster.verify.MissedWriteSearch;
 import dev.marmot.node.cluster.verify.RegularVerify;
 import dev.marmot.node.cluster.verify.Verifier;
 import dev.marmot.node.cluster.verify.VerifyReadings;
@@ -128,7 +129,7 @@ final class Assembly {
     retain(store, directory, sharing);
     Replicator replicator = new ProtocolSettings(config, prepared).replicator();
     SnapshotDonor donor = parts.add(donor(replicator, store));
-    VerifyReadings readings = parts.add(readings(store, replicator));
+    VerifyReadings readings = parts.add(readings(store, replicator, directory));
     replicator.onOlderCopy(failed::accept);
     FirstRows rows = parts.add(new FirstRows(config, directory, store, replicator));
     FirstStart first =
@@ -139,7 +140,10 @@ final class Assembly {
     DatabaseReplica replica = new DatabaseReplica(config, replicator, store, sharing);
     Map<String, PeerHandler> handlers = late.handlers(identity, replicator, replica);
     SettingsWatch settings = settings(store);
-    addAll(handlers, donor.handlers(), readings.handlers(), first.handlers());
+    MissedWriteSearch missed =
+        parts.add(new MissedWriteSearch(self, directory.path(), late.raft(), replicator, store));
+    replica.findMissedWritesBy(missed::searchIfQuick);
+    addAll(handlers, donor.handlers(), readings.handlers(), first.handlers(), missed.handlers());
     addAll(handlers, MirrorSurvey.handlers(replicator), KeySpreading.handlers(store, replicator));
     addAll(handlers, ConflictCalls.handlers(store), rows.handlers(), settings.handlers());
     TurnDealer dealer = new TurnDealer(config, identity.getCluster(), late.raft());
@@ -163,7 +167,16 @@ final class Assembly {
     Primaries primaries = availability.start(raft, meters);
     NodeParts node =
         new NodeParts(
-            config, identity, store, replicator, replica, raft, peers, primaries, availability);
+            config,
+            identity,
+            store,
+            replicator,
+            replica,
+            raft,
+            peers,
+            primaries,
+            availability,
+            missed);
     Opened opened =
         new Opened(directory, prepared, first, rows, readings, settings, feed, availability);
     return serve(node, opened, late, meters, fetcher);
@@ -254,7 +267,8 @@ final class Assembly {
             () -> recovery.start(opened.feed().mirror()::snapshot),
             verify::start,
             conflicts::start,
-            leftOut::start);
+            leftOut::start,
+            node.missedWrites()::start);
     replicateOnceAgreed(node, opened, later);
     admission.ifPresent(Admission::start);
     health.start();
@@ -332,13 +346,15 @@ final class Assembly {
         self.value(), replicator::donate, store::heldBackRows, () -> replicator.state().position());
   }
 
-  private VerifyReadings readings(SqliteReplicaStore store, Replicator replicator) {
+  private VerifyReadings readings(
+      SqliteReplicaStore store, Replicator replicator, NodeDirectory directory) throws IOException {
     VerifyReadings readings =
         new VerifyReadings(
             self.value(),
             store,
             () ->
                 replicator.mirror().lack().filter(MirrorGate.Lack::lost).map(MirrorGate.Lack::why));
+    readings.keepTimeIn(directory.path().resolve("verified"));
     replicator.onFence(readings::fired);
     replicator.onInstall(readings::installed);
     return readings;
@@ -390,6 +406,7 @@ final class Assembly {
         Stream.of(
                 opened.settings().warnings(),
                 verify.warnings(),
+                node.missedWrites().warnings(),
                 opened.feed().warnings(),
                 opened.feed().mirror().warnings(),
                 opened.availability().warnings(),

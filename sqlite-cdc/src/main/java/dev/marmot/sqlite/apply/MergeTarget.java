@@ -364,6 +364,14 @@ public final class MergeTarget {
     return shadowed(row).stream().findFirst().or(() -> beforeImage(row));
   }
 
+  /** The mirror's row before the present entry; see {@link RememberedRows#ordered}. */
+  public Optional<RowImage> mirrored(ReplicaRow row) {
+    return row instanceof TableRow stored && state.isValid(row.image().keyHash())
+        ? ask(rows -> rows.ordered(stored.table().schema().identity(), row.image()))
+            .map(it -> tx.row(it).image().content())
+        : Optional.empty();
+  }
+
   private Optional<RowImage> beforeImage(ReplicaRow row) {
     return isUntouched(row) ? recall(row, rows -> rows.at(row.image(), covered)) : Optional.empty();
   }

@@ -75,8 +75,7 @@ public final class CaptureSide implements AutoCloseable {
   private final PrimaryKeyState keys;
   private final BeforeImages beforeImages;
   private final LaterParts laterParts;
-  private final Map<String, Long> keysWithNull = new ConcurrentHashMap<>();
-  private final Map<String, Long> largeKeys = new ConcurrentHashMap<>();
+  private final Map<String, Long> withoutKey = new ConcurrentHashMap<>();
 
   /** Whether the read found that this file lacks rows of other nodes that its position includes. */
   private boolean kept;
@@ -145,16 +144,9 @@ public final class CaptureSide implements AutoCloseable {
     return new CaptureSide(connection, hooks, memory, wal, beforeImages, options);
   }
 
-  /**
-   * Changes by table whose key holds a NULL: they identify no row, and cannot travel. Thread-safe.
-   */
-  public Map<String, Long> keysWithNull() {
-    return Map.copyOf(keysWithNull);
-  }
-
-  /** Changes by table whose key is too large to be kept, so that they cannot travel. */
-  public Map<String, Long> largeKeys() {
-    return Map.copyOf(largeKeys);
+  /** By table, the newest captured log row whose key is NULL or too large. Thread-safe. */
+  public Map<String, Long> withoutKey() {
+    return Map.copyOf(withoutKey);
   }
 
   /** See {@link KeyOwnerships#overruns}. Thread-safe. */
@@ -366,7 +358,7 @@ public final class CaptureSide implements AutoCloseable {
 
   private LogTail readWholeTail(long afterSeq, CaptureLimits limits) throws SQLException {
     CaptureLimits all = new CaptureLimits(Integer.MAX_VALUE, Long.MAX_VALUE).upTo(limits.maxSeq());
-    LogTail tail = new LogTail(tracker, all, keysWithNull, largeKeys, laterParts.scratch().map());
+    LogTail tail = new LogTail(tracker, all, withoutKey, laterParts.scratch().map());
     tail.read(afterSeq, all.rows());
     return tail;
   }
@@ -375,7 +367,7 @@ public final class CaptureSide implements AutoCloseable {
    * Where tables merge, a short prefix is tried first, so that the key histories stay in memory.
    */
   private LogTail readTail(long afterSeq, CaptureLimits limits) throws SQLException {
-    LogTail tail = new LogTail(tracker, limits, keysWithNull, largeKeys, new LinkedHashMap<>());
+    LogTail tail = new LogTail(tracker, limits, withoutKey, new LinkedHashMap<>());
     memory.commitEnds().forgetBefore(afterSeq);
     int all = limits.rows();
     for (int most :

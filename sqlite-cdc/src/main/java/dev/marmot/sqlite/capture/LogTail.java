@@ -23,8 +23,7 @@ final class LogTail {
 
   private final SchemaTracker<CaptureTable> tracker;
   private final CaptureLimits limits;
-  private final Map<String, Long> keysWithNull;
-  private final Map<String, Long> largeKeys;
+  private final Map<String, Long> withoutKey;
   private final Map<RowKey, Changed> changed;
   private long keyBytes;
   private long newest;
@@ -33,21 +32,18 @@ final class LogTail {
   private boolean complete;
 
   /**
-   * The first two maps count, by table, the changes that cannot be sent.
-   *
+   * @param withoutKey gets, by table, the newest log row whose key is NULL or too large
    * @param changed empty, and keeps the order of insertion
    */
   LogTail(
       SchemaTracker<CaptureTable> tracker,
       CaptureLimits limits,
-      Map<String, Long> keysWithNull,
-      Map<String, Long> largeKeys,
+      Map<String, Long> withoutKey,
       Map<RowKey, Changed> changed) {
     this.changed = changed;
     this.tracker = tracker;
     this.limits = limits;
-    this.keysWithNull = keysWithNull;
-    this.largeKeys = largeKeys;
+    this.withoutKey = withoutKey;
   }
 
   /** Reads until it has so many keys. A further call continues where this one has stopped. */
@@ -142,10 +138,8 @@ final class LogTail {
     CaptureTable table = tracker.tables().withId(id);
     if (table != null) {
       List<SqliteValue> key = tracker.changeLog().key(row, table.keyArity());
-      if (tracker.changeLog().largeKey(row)) {
-        largeKeys.merge(table.name(), 1L, Long::sum);
-      } else if (key.contains(SqliteValue.Null.NULL)) {
-        keysWithNull.merge(table.name(), 1L, Long::sum);
+      if (key.contains(SqliteValue.Null.NULL)) {
+        withoutKey.merge(table.name(), seq, Math::max);
       } else {
         RowKey rowKey = table.rowKey(key);
         // A later change moves the key to the end; the first one tells whether the row is new.

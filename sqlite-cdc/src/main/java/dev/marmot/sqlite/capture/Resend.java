@@ -40,6 +40,21 @@ public final class Resend {
     return logged;
   }
 
+  /** The same as if the application had updated the rows. */
+  public static int logUpdates(Connection connection, DatabaseSchema schema, List<RowImage> rows)
+      throws SQLException {
+    int logged = 0;
+    for (RowImage row : rows) {
+      TableSchema table = schema.table(row.table()).orElse(null);
+      if (table != null && row.key().size() == RowReader.keyArity(table)) {
+        try (CastQuery insert = ChangeLog.insertion(connection, table.id(), row.key().size())) {
+          logged += insert.bind(row.key()).update();
+        }
+      }
+    }
+    return logged;
+  }
+
   private static int log(
       Connection connection,
       TableSchema table,

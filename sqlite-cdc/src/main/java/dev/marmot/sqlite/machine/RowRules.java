@@ -185,8 +185,10 @@ public final class RowRules {
     }
     List<RowImage> undecided = scratch.list();
     DecidedRows decided = new DecidedRows(tx, window, applying);
+    BlobWrites blobs = new BlobWrites(tx, recent, applying);
     for (RowImage row : changes.rows()) {
       noteKey(row, applying);
+      blobs.keep(row);
       if (!decided.add(row)) {
         undecided.add(row);
       }

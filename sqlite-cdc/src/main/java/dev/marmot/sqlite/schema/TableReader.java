@@ -56,22 +56,17 @@ final class TableReader {
     }
     checkExpressions(table, columns, indexes);
     long id = catalog.hookId(table);
-    TableSchema read =
-        new TableSchema(
-            id,
-            table,
-            kind,
-            key,
-            rowid,
-            stored(columns, key),
-            unique,
-            List.of(),
-            kind == KeyKind.ROWID,
-            List.of());
-    if (id == 0 && kind == KeyKind.DECLARED) {
-      checkNullKeys(read);
-    }
-    return read;
+    return new TableSchema(
+        id,
+        table,
+        kind,
+        key,
+        rowid,
+        stored(columns, key),
+        unique,
+        List.of(),
+        kind == KeyKind.ROWID,
+        List.of());
   }
 
   private List<Column> columns(String table) throws SQLException {
@@ -234,24 +229,6 @@ final class TableReader {
             "an index or a generated column of it cannot be computed here ("
                 + e.getMessage()
                 + "); use only functions that are built into SQLite");
-      }
-    }
-  }
-
-  /** Only asked before the table has hooks; later such rows are held one by one at capture. */
-  private void checkNullKeys(TableSchema table) throws SQLException, Refusal {
-    for (KeyColumn column : table.key()) {
-      String query =
-          "SELECT 1 FROM %s WHERE %s COLLATE %s IS NULL LIMIT 1"
-              .formatted(Sql.quote(table.name()), Sql.quote(column.name()), column.collation());
-      try (PreparedStatement prepared = connection.prepareStatement(query);
-          ResultSet rows = prepared.executeQuery()) {
-        if (rows.next() && !NullKeys.areAllowed(connection, table.name())) {
-          throw new Refusal(
-              "rows of it have NULL in the primary key column "
-                  + column.name()
-                  + ", so nothing identifies them; give them values and declare it NOT NULL");
-        }
       }
     }
   }

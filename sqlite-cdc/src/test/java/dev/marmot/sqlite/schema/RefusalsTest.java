@@ -20,8 +20,6 @@ class RefusalsTest {
   private static final String SCHEMA =
       """
       CREATE TABLE hidden(rowid, _rowid_, oid);
-      CREATE TABLE nulls(k TEXT PRIMARY KEY, v);
-      INSERT INTO nulls VALUES(NULL, 1);
       CREATE TABLE audit(x);
       CREATE VIRTUAL TABLE ft USING fts5(x);
       CREATE TABLE mixed(a);
@@ -69,7 +67,6 @@ class RefusalsTest {
       textBlock =
 """
 hidden | it declares no primary key, and its columns hide all three names of the rowid; rename one of the columns rowid, _rowid_, oid, or declare a primary key
-nulls | rows of it have NULL in the primary key column k, so nothing identifies them; give them values and declare it NOT NULL
 __marmot_notes | its name begins with __marmot_, as only those of Marmot's own tables may; rename it
 ft | it is a virtual table, which can have no triggers, so what the application writes to it stays on this node; fill it by triggers of an ordinary table, or exclude it
 external | it is a full-text table that stores no content, so what the application writes to it stays on this node; remove its content option, or fill it by triggers of an ordinary table

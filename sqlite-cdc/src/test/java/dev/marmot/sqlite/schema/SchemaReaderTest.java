@@ -188,9 +188,7 @@ class SchemaReaderTest {
   @Test
   void read_refusesWithTheWayOut() throws SQLException {
     execute("CREATE TABLE audit(x); CREATE VIRTUAL TABLE f USING fts5(x);");
-    assertThat(refusal("CREATE TABLE n(a TEXT PRIMARY KEY); INSERT INTO n VALUES(NULL)", "n"))
-        .contains("NULL")
-        .contains("NOT NULL");
+
     assertThat(
             refusal(
                 "CREATE TABLE m(a); CREATE TRIGGER mi AFTER INSERT ON m BEGIN INSERT INTO f"

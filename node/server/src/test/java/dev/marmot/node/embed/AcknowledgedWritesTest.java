@@ -131,5 +131,12 @@ class AcknowledgedWritesTest {
       assertThat(oversized.body()).contains("row 7 of table doc (9,437,", "--max-row-bytes");
     }
     assertThat(post("DELETE FROM doc").statusCode()).isEqualTo(200);
+
+    assertThat(post("CREATE TABLE coupon(code TEXT PRIMARY KEY)").statusCode()).isEqualTo(200);
+    HttpResponse<String> keyless = post("INSERT INTO coupon VALUES(NULL)");
+    assertThat(keyless.statusCode()).isEqualTo(503);
+    assertThat(keyless.body()).contains("table coupon", "NULL");
+    assertThat(post("INSERT INTO coupon VALUES('a')").statusCode()).isEqualTo(200);
+    assertThat(post("UPDATE coupon SET code='b' WHERE code IS NULL").statusCode()).isEqualTo(200);
   }
 }

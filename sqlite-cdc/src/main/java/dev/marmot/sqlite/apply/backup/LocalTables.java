@@ -2,7 +2,6 @@ package dev.marmot.sqlite.apply.backup;
 
 import dev.marmot.sqlite.file.db.DatabaseFile;
 import dev.marmot.sqlite.file.triggers.Cleanup;
-import dev.marmot.sqlite.schema.NullKeys;
 import dev.marmot.sqlite.schema.SchemaReader;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TablePatterns;
@@ -41,6 +40,5 @@ public record LocalTables(Set<String> names, boolean refusesVersions) {
   public void applyTo(Path copy) {
     new Cleanup(new DatabaseFile(copy, LOCK_WAIT)).run();
     VersionPolicy.choose(copy, Optional.of(!refusesVersions));
-    NullKeys.allow(copy, names);
   }
 }

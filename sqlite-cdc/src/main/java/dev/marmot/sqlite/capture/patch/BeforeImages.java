@@ -45,6 +45,7 @@ public final class BeforeImages implements AutoCloseable {
   private volatile long scanned;
   private volatile long bytes;
   private volatile long foreignNanos = System.nanoTime() - WRITERS_MATTER_NANOS;
+  private volatile boolean fileDistrusted;
   private boolean sending;
   private boolean oneWriter;
 
@@ -68,6 +69,15 @@ public final class BeforeImages implements AutoCloseable {
 
   public MirrorLink mirror() {
     return mirror;
+  }
+
+  /** Whether the file may have lost pages, so that its difference from the mirror is no write. */
+  public void distrustFile(boolean distrusted) {
+    fileDistrusted = distrusted;
+  }
+
+  boolean distrustsFile() {
+    return fileDistrusted;
   }
 
   /** Whether a capture at this position has to wait for the mirror. */

@@ -102,6 +102,11 @@ public final class MirrorLink {
     }
   }
 
+  /** Empty without a sound mirror. */
+  public synchronized Optional<Path> file() {
+    return Optional.ofNullable(file).filter(_ -> damage.get() == null);
+  }
+
   /** The first failure since {@link #attach}. */
   public Optional<Exception> damage() {
     return Optional.ofNullable(damage.get());

@@ -118,8 +118,13 @@ public final class MirrorRows implements AutoCloseable {
     RowEvents.copy(connection, copy, position);
   }
 
+  /** Whether it declares its tables so. Call after {@link #covers}. */
+  public boolean hasSchema(FileSchema other) {
+    return schema.tables().equals(other.tables());
+  }
+
   /** As {@link #find}, but null for an {@linkplain EstimatedKeys estimate}. */
-  @Nullable RowImage beforeImage(long id, RowImage key, long position) throws SQLException {
+  public @Nullable RowImage beforeImage(long id, RowImage key, long position) throws SQLException {
     return covers(position) && !estimated.contains(key.keyHash()) ? find(id, key, position) : null;
   }
 

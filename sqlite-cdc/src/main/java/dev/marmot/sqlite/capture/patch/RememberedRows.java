@@ -97,6 +97,14 @@ public final class RememberedRows {
         .map(RowImage::content);
   }
 
+  /** The mirror's row under a key that is not pending; empty if the file may have lost pages. */
+  public Optional<RowImage> ordered(long table, RowImage key) throws SQLException {
+    return images.distrustsFile()
+        ? Optional.empty()
+        : images.locked(
+            () -> Optional.ofNullable(images.mirror().find(table, key.keyOnly(), base.position())));
+  }
+
   /** Applies this node's change sets in a range of the change log to a row. */
   public Optional<RowImage> advance(RowImage row, long after, long upTo) throws SQLException {
     return upTo <= after

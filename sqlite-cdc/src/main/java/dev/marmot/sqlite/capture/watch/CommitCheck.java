@@ -34,6 +34,10 @@ final class CommitCheck implements AutoCloseable {
   @GuardedBy("this")
   private long lookedVersion;
 
+  @GuardedBy("this")
+  private long lookedSeq;
+
+  private volatile Commits commits = new Commits(0, 0);
   private volatile boolean committing;
   private volatile boolean ownCommit;
 
@@ -105,8 +109,19 @@ final class CommitCheck implements AutoCloseable {
     synchronized (this) {
       boolean committed = version != lookedVersion;
       lookedVersion = version;
+      long seq = memory.checked().seq();
+      if (committed) {
+        commits =
+            new Commits(
+                commits.all() + 1, commits.keyless() + (seq == lookedSeq && !committing ? 1 : 0));
+      }
+      lookedSeq = seq;
       return committed;
     }
+  }
+
+  Commits commits() {
+    return commits;
   }
 
   /** Checks the file if it has changed, and returns its {@code data_version}. */

@@ -152,6 +152,10 @@ public final class FileWatch implements AutoCloseable {
     return new OwnCommits(write, commits, known);
   }
 
+  public Commits commits() {
+    return commits.commits();
+  }
+
   /** Empty when it cannot be read at once, or the file is in doubt. */
   public Optional<FileStamp> stamp() {
     return doubt == null && !retired ? stamps.read() : Optional.empty();

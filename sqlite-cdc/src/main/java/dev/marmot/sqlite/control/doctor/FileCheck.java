@@ -212,12 +212,12 @@ final class FileCheck {
     findings.note(
         subject,
         "an authorizer that denies access to the tables __marmot_* makes writes fail, and one that"
-            + " ignores it keeps them from replicating",
+            + " ignores it has them replicate late",
         "return SQLITE_OK whenever the callback's trigger name begins with __marmot_");
     findings.note(
         subject,
-        "sqlite3_blob_write fires no trigger, so what it writes does not replicate",
-        "UPDATE the row afterwards, in the same transaction; marmot verify finds missed rows");
+        "sqlite3_blob_write fires no trigger, so what it writes replicates late",
+        "UPDATE the row afterwards, in the same transaction");
   }
 
   private List<String> texts(String sql) throws SQLException {

@@ -136,7 +136,7 @@ public final class BookkeepingMemory {
     return commitEnds;
   }
 
-  LogRow checked() {
+  public LogRow checked() {
     return Objects.requireNonNull(checked.get());
   }
 

@@ -4,6 +4,7 @@ import com.dynatrace.hash4j.hashing.HashValue128;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.TableShape;
 import dev.marmot.sqlite.file.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.file.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.file.db.DatabaseFile;
@@ -26,7 +27,6 @@ import dev.marmot.sqlite.schema.TableSchema;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -82,22 +82,62 @@ public final class Reading implements AutoCloseable {
    */
   public static Reading open(Path database, TablePatterns excluded, boolean documents)
       throws SQLException {
+    return open(
+        database,
+        in ->
+            new Reading(
+                in,
+                Bookkeeping.load(in),
+                new SchemaReader(excluded).read(in),
+                excluded,
+                documents && HashTable.exists(in)));
+  }
+
+  /** The same without documents, for a caller that knows the schema. See {@link #hasSchema}. */
+  public static Reading open(Path database, TablePatterns excluded, DatabaseSchema schema)
+      throws SQLException {
+    return open(database, in -> new Reading(in, Bookkeeping.load(in), schema, excluded, false));
+  }
+
+  private interface Opener {
+    Reading on(Connection connection) throws SQLException;
+  }
+
+  private static Reading open(Path database, Opener opener) throws SQLException {
     Connection connection = new DatabaseFile(database, LOCK_WAIT).connectReadOnly();
-    boolean done = false;
-    try (Statement statement = connection.createStatement()) {
-      statement.execute("BEGIN");
-      Reading reading =
-          new Reading(
-              connection,
-              Bookkeeping.load(connection),
-              new SchemaReader(excluded).read(connection),
-              excluded,
-              documents && HashTable.exists(connection));
-      done = true;
-      return reading;
-    } finally {
-      if (!done) {
-        connection.close();
+    try {
+      Statements.execute(connection, "BEGIN");
+      return opener.on(connection);
+    } catch (SQLException | RuntimeException e) {
+      connection.close();
+      throw e;
+    }
+  }
+
+  /** Whether the schema that it was given is the file's at that moment. */
+  public boolean hasSchema() throws SQLException {
+    return Statements.number(connection, "PRAGMA main.schema_version") == schema.version();
+  }
+
+  /** Looks at a row. */
+  public interface Visitor {
+    void visit(RowImage row) throws SQLException;
+  }
+
+  /** The row or a tombstone for each key. A row with more bytes has no values. */
+  public void find(
+      TableSchema table, List<List<SqliteValue>> wanted, long mostBytes, Visitor visitor)
+      throws SQLException {
+    CanonicalKey keys = keys(table);
+    TableShape shape = table.shape();
+    try (RowReader reader = new RowReader(connection, table, mostBytes)) {
+      for (List<SqliteValue> key : wanted) {
+        long hash = keys.keyHash(keys.encode(key));
+        StoredRow row = reader.find(key);
+        visitor.visit(
+            row == null
+                ? new RowImage(shape, key, List.of(), true, false, hash)
+                : row.image(shape, hash));
       }
     }
   }

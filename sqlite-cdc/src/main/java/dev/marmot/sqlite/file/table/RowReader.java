@@ -14,6 +14,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -126,6 +127,13 @@ public final class RowReader implements AutoCloseable {
   private static String bounded(TableSchema schema, String name, long mostBytes) {
     return "CASE WHEN octet_length(%1$s)>%2$d THEN NULL ELSE %1$s END"
         .formatted(column(schema, name), mostBytes);
+  }
+
+  /** The condition that a row's key identifies it; NULL if a column of the key is. */
+  public static String hasKey(TableSchema schema, String alias) {
+    return keyNames(schema).stream()
+        .map(it -> "octet_length(%s.%s)<=%d".formatted(alias, Sql.quote(it), MOST_KEY_BYTES))
+        .collect(Collectors.joining(" AND "));
   }
 
   /** Names of what identifies a row, the rowid's own name for a rowid key. */

@@ -75,10 +75,9 @@ public final class SchemaView implements SchemaPreview {
   /** The tables that are not excluded, and to which the application's writes stay on this node. */
   public SortedSet<String> unreplicated() {
     StoreSides sides = current.sides();
-    SortedSet<String> tables = new TreeSet<>(sides.capture().keysWithNull().keySet());
-    tables.addAll(sides.capture().largeKeys().keySet());
+    SortedSet<String> tables = new TreeSet<>(sides.keylessRows());
     DatabaseSchema schema = sides.status().withSchema("list the tables", (in, read) -> read);
-    tables.removeIf(table -> schema.table(table).isEmpty());
+
     schema.unsupported().forEach(table -> tables.add(table.table()));
     return tables;
   }

@@ -40,6 +40,7 @@ import java.nio.charset.Charset;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -400,6 +401,30 @@ public final class SqliteReplicaStore implements ReplicaStore {
   /** The last one that a capture has met. Thread-safe. */
   public Optional<OversizedWrite> lastOversizedWrite() {
     return sides().capture().lastOversized();
+  }
+
+  /** The rows and tables that are not excluded and do not replicate, each with its remedy. */
+  public List<String> behind() {
+    List<String> found = new ArrayList<>();
+    sides()
+        .status()
+        .withSchema("list the tables", (_, schema) -> schema.unsupported())
+        .forEach(table -> found.add(Warnings.unsupported(table)));
+    sides().keylessRows().forEach(table -> found.add(Warnings.keyless(table)));
+    Warnings.heldBack(kept.notSent(), options.maxRowBytes(), found);
+    return found;
+  }
+
+  /**
+   * A number that changes whenever capture meets a row whose key is NULL or too large, by table.
+   */
+  public Map<String, Long> writesWithoutKey() {
+    return sides().capture().withoutKey();
+  }
+
+  /** The search for writes that no trigger has seen. */
+  public MirrorComparison missedWrites() {
+    return new MirrorComparison(file, options);
   }
 
   @Override

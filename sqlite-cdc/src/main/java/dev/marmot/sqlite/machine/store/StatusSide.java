@@ -43,6 +43,7 @@ final class StatusSide implements AutoCloseable {
   private final KnownSchema schema;
 
   private final FileWatch watch;
+  private final KeylessRows keyless = new KeylessRows();
 
   StatusSide(Connection connection, SchemaReader reader, FileWatch watch) {
     this.connection = connection;
@@ -124,12 +125,31 @@ final class StatusSide implements AutoCloseable {
     return read("read the rows that are too large", in -> HeldBack.list(in, schema.read(in)));
   }
 
+  /** Logs some keys as if the application had updated their rows, and others as a repair does. */
+  void send(List<RowImage> updated, List<RowImage> repaired) {
+    var unused =
+        read(
+            "log written rows",
+            in ->
+                Waiting.immediately(
+                    in,
+                    "log written rows",
+                    () ->
+                        Resend.logUpdates(in, schema.read(in), updated)
+                            + Resend.log(in, schema.read(in), repaired, true)));
+  }
+
   int resend(List<RowImage> rows, boolean repair) {
     return read(
         "send rows again",
         in ->
             Waiting.immediately(
                 in, "send rows again", () -> Resend.log(in, schema.read(in), rows, repair)));
+  }
+
+  /** See {@link KeylessRows#find}. */
+  List<String> keylessRows(Map<String, Long> met) {
+    return withSchema("look for rows without a key", (in, tables) -> keyless.find(in, tables, met));
   }
 
   /** {@code keyHash} of each row that is too large to be sent. */

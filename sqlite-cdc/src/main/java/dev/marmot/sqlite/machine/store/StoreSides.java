@@ -409,19 +409,24 @@ record StoreSides(
     schema.ifPresent(both -> both.capture().retire());
   }
 
+  /** See {@link KeylessRows}. */
+  List<String> keylessRows() {
+    return status.keylessRows(capture.withoutKey());
+  }
+
   /** What the operator should know. */
   List<String> warnings(Optional<String> dropped, List<HeldBackRow> notSent, long maxRowBytes) {
     List<String> warnings = new ArrayList<>(dropped.stream().toList());
-    Warnings.keysWithNull(capture.keysWithNull(), warnings);
+
     Warnings.passedIndexes(write.triggers().passedIndexes(), warnings);
     Warnings.notFollowed(write.triggers().local().failures(), warnings);
     write.merging().lastWarnings().forEach(entry -> warnings.add(Warnings.of(entry)));
 
-    Warnings.largeKeys(capture.largeKeys(), warnings);
     Warnings.heldBack(notSent, maxRowBytes, warnings);
     guard.warning().ifPresent(warnings::add);
     ApplicationTransactions.of(write.connection()).warning().ifPresent(warnings::add);
 
+    keylessRows().forEach(table -> warnings.add(Warnings.keyless(table)));
     warnings.addAll(status.warnings());
     return List.copyOf(warnings);
   }

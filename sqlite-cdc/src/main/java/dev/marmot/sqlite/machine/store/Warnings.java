@@ -8,7 +8,6 @@ import dev.marmot.sqlite.apply.MergeState;
 import dev.marmot.sqlite.apply.TriggerSuspension.Passed;
 import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.search.IndexNote;
-import dev.marmot.sqlite.file.table.RowReader;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.schema.TableSchema.UserTrigger;
@@ -70,26 +69,13 @@ final class Warnings {
             });
   }
 
-  /** Changes by table whose key holds a NULL. */
-  static void keysWithNull(Map<String, Long> changes, List<String> warnings) {
-    changes.forEach(
-        (table, count) ->
-            warnings.add(
-                "table "
-                    + table
-                    + ": "
-                    + count
-                    + " changes of rows with NULL in the primary key were not replicated;"
-                    + " give the rows a key"));
+  static String keyless(String table) {
+    return "table %s: rows with NULL in the primary key, or over 1 MiB in a column of it, do not replicate; give them another key, or delete them on this node"
+        .formatted(table);
   }
 
-  /** Changes by table whose key is too large. */
-  static void largeKeys(Map<String, Long> changes, List<String> warnings) {
-    changes.forEach(
-        (table, count) ->
-            warnings.add(
-                "table %s: %d changes of rows with more than %d bytes in a column of the key were not replicated; give the rows a shorter key"
-                    .formatted(table, count, RowReader.MOST_KEY_BYTES)));
+  static String unsupported(DatabaseSchema.RefusedTable table) {
+    return "table " + table.table() + " is not replicated: " + table.reason();
   }
 
   /** Rows that are too large to be sent. */
@@ -138,11 +124,7 @@ final class Warnings {
   /** Tables that are not replicated, and rows that are held. */
   static List<String> of(Connection connection, DatabaseSchema schema) throws SQLException {
     List<String> warnings = new ArrayList<>();
-    schema
-        .unsupported()
-        .forEach(
-            table ->
-                warnings.add("table " + table.table() + " is not replicated: " + table.reason()));
+    schema.unsupported().forEach(table -> warnings.add(unsupported(table)));
     for (TableSchema table : schema.tables().values()) {
       for (UserTrigger trigger : table.userTriggers()) {
         trigger

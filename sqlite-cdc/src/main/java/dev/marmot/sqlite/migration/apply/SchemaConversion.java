@@ -9,7 +9,6 @@ import dev.marmot.sqlite.file.ddl.TableText;
 import dev.marmot.sqlite.file.triggers.Hooks;
 import dev.marmot.sqlite.migration.apply.SchemaRows.SchemaRow;
 import dev.marmot.sqlite.schema.DatabaseSchema;
-import dev.marmot.sqlite.schema.NullKeys;
 import dev.marmot.sqlite.schema.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -102,10 +101,9 @@ public final class SchemaConversion {
         kept.put(Sql.fold(table.name()), number);
       }
     }
-    Set<String> unhooked = new HashSet<>(kept.keySet());
-    unhooked.removeAll(Hooks.numbers(connection).keySet());
+
     return new Converted(
-        NullKeys.allowing(connection, unhooked, () -> hooks.renew(connection, kept)).schema(),
+        hooks.renew(connection, kept).schema(),
         conversion.dependants.held(),
         conversion.dependants.created(),
         conversion.thinned);

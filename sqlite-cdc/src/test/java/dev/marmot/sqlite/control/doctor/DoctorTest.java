@@ -218,15 +218,16 @@ class DoctorTest {
 
     assertThat(report.replicates()).isFalse();
     assertThat(report.replicated())
-        .containsExactly("auto", "child", "chosen", "doc", "gen", "nokey", "own", "parent");
+        .containsExactly(
+            "auto", "child", "chosen", "doc", "gen", "nokey", "nulls", "own", "parent");
     assertThat(whats(report, Level.PROBLEM))
-        .hasSize(3)
+        .hasSize(2)
         .anyMatch(w -> w.startsWith("table ft: it is not replicated: it is a full-text table"))
         .anyMatch(
-            w -> w.startsWith("table hidden: it is not replicated: it declares no primary key"))
-        .anyMatch(w -> w.startsWith("table nulls: it is not replicated: rows of it have NULL"));
+            w -> w.startsWith("table hidden: it is not replicated: it declares no primary key"));
     assertThat(whats(report, Level.WARNING))
-        .hasSize(5)
+        .hasSize(6)
+        .anyMatch(w -> w.startsWith("table nulls: 1 rows have NULL in the primary key"))
         .anyMatch(w -> w.startsWith("table parent: the application chooses its keys, and other"))
         .anyMatch(w -> w.startsWith("table own: its rows replicate by rowid"))
         .anyMatch(w -> w.startsWith("file: its encoding is UTF-16le"))

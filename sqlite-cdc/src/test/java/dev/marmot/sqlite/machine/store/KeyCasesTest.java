@@ -146,6 +146,23 @@ final class KeyCasesTest {
       pair.a.run("UPDATE t SET k='k'||v WHERE k IS NULL");
       pair.a.publish(pair.b);
       assertThat(pair.b.query("SELECT * FROM t ORDER BY k")).isEqualTo("a|3\nk1|1\nk2|2");
+      assertThat(pair.a.store.behind()).isEmpty();
+    }
+  }
+
+  @Test
+  void oldNullKey_isNamed_andTheOtherRowsOfItsTableReplicate() throws SQLException {
+    try (Pair pair =
+        new Pair(
+            directory,
+            "CREATE TABLE t(a, b, v, PRIMARY KEY(a, b))",
+            "INSERT INTO t VALUES(1,NULL,1)")) {
+      pair.a.run("INSERT INTO t VALUES(1,2,3)").publish(pair.b);
+      assertThat(pair.b.query("SELECT v FROM t ORDER BY v")).isEqualTo("1\n3");
+      assertThat(pair.a.store.behind())
+          .singleElement()
+          .asString()
+          .startsWith("table t: rows with NULL");
     }
   }
 

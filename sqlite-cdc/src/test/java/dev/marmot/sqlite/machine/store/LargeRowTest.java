@@ -330,7 +330,7 @@ class LargeRowTest extends WithReplicas {
     a.run("INSERT INTO t VALUES(CAST(zeroblob(2000000) AS TEXT),1,1),('y',2,2)");
     a.publish(b);
     assertThat(b.query("SELECT k,v FROM t")).isEqualTo("y|2");
-    assertThat(a.store.warnings()).anyMatch(w -> w.contains("1 changes of rows with more than"));
+    assertThat(a.store.warnings()).anyMatch(w -> w.contains("over 1 MiB in a column"));
     a.run("INSERT INTO t VALUES('z',3,3)");
     a.publish(b);
     assertThat(b.query("SELECT count(*) FROM t")).isEqualTo("2");

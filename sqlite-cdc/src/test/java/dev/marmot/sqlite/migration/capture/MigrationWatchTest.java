@@ -214,10 +214,13 @@ class MigrationWatchTest {
   /** Not replicated any more is not the same as gone: others must not drop it. */
   @Test
   void tableThatCannotReplicateAnyMore_staysOnOthers() throws SQLException {
-    file.run("CREATE TABLE n(k TEXT PRIMARY KEY, v)", "INSERT INTO n VALUES(NULL,1)");
+    file.run(
+        "CREATE TABLE n(k TEXT PRIMARY KEY, v)",
+        "INSERT INTO n VALUES('x',1)",
+        "CREATE UNIQUE INDEX r ON n(" + "v,".repeat(200) + "v)");
     file.run("DROP TABLE other", "ALTER TABLE n RENAME TO other");
     assertThat(file.settleWithout("other")).isEmpty();
-    file.run("UPDATE other SET k='x'", "CREATE INDEX i ON other(v)");
+    file.run("DROP INDEX r", "CREATE INDEX i ON other(v)");
     assertThat(file.settle()).containsExactly("alter other", "set index i", "other:x");
   }
 

@@ -9,7 +9,7 @@ import picocli.CommandLine.Option;
     description =
         "Waits until the node is in sync with the cluster. On return, its file has every"
             + " transaction committed on any node before the call, and the other nodes have its"
-            + " commits. Exits with 3 on timeout.",
+            + " commits. Exits with 3 on timeout, and with 1 while a row or table does not replicate.",
     mixinStandardHelpOptions = true)
 final class BarrierCommand extends ReplyCommand {
   @Option(

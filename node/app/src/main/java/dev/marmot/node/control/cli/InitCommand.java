@@ -14,7 +14,9 @@ import dev.marmot.sqlite.apply.backup.BackupSettings;
 import dev.marmot.sqlite.control.doctor.Doctor;
 import dev.marmot.sqlite.control.doctor.FileVerdict;
 import dev.marmot.sqlite.control.doctor.Report;
+import dev.marmot.sqlite.control.doctor.Unsupported;
 import dev.marmot.sqlite.file.db.Extensions;
+import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.Frameworks;
 import dev.marmot.sqlite.schema.TablePatterns;
 import java.io.IOException;
@@ -25,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -124,6 +127,31 @@ final class InitCommand implements Callable<Integer> {
     return examineDatabase(data, TablePatterns.of(excluded), options);
   }
 
+  /** A new cluster does not start with them. Two options can make them replicate after all. */
+  private void excludeUnsupported(
+      Path database, TablePatterns excluded, Map<String, String> options) {
+    List<String> tables =
+        !Files.exists(database)
+                || options.containsKey("version-dependent-tables")
+                || options.containsKey("load-extension")
+            ? List.of()
+            : Unsupported.in(database, excluded).stream()
+                .map(DatabaseSchema.RefusedTable::table)
+                .sorted()
+                .toList();
+    if (!tables.isEmpty()) {
+      options.merge(
+          "exclude",
+          tables.stream()
+              .map(it -> it.replaceAll("[*?\\[]", "[$0]").replaceAll("[,\\s]", "?"))
+              .collect(Collectors.joining(",")),
+          (given, more) -> given + "," + more);
+      print(
+          List.of(
+              "Excluded, so that each server keeps its own rows: " + String.join(", ", tables)));
+    }
+  }
+
   private boolean examineDatabase(
       Path database, TablePatterns excluded, Map<String, String> options) {
     Report report = new Doctor(excluded, true).examine(database);
@@ -143,8 +171,11 @@ final class InitCommand implements Callable<Integer> {
         verdict.lines().stream()
             .map(line -> line.replaceFirst("^--verbose", "marmot doctor --verbose"))
             .toList());
-    if (!report.replicates() && !force) {
-      return false;
+    if (!report.replicates()) {
+      if (!force) {
+        return false;
+      }
+      excludeUnsupported(database, excluded, options);
     }
     if (!options.containsKey("writers")) {
       choose(WritersChoice.of(verdict, frameworks, "the tables above", options), options);

@@ -133,12 +133,17 @@ final class MigrateCommand extends PaneCommand {
     }
   }
 
-  /** Before the tool, this file needs the last rows of the other nodes' former blocks. */
+  /**
+   * Before the tool, this file needs the last rows of the other nodes' former blocks. A table that
+   * does not replicate must not stop the migration that corrects it.
+   */
   private static void synchronise(PaneClient node, Duration wait, boolean allAnswer) {
     if (allAnswer) {
-      var unused = node.barrier(wait);
+      var unused = node.barrier(wait, true);
     } else {
-      var unused = node.change(wait, stub -> stub.position(PositionRequest.getDefaultInstance()));
+      var unused =
+          node.change(
+              wait, stub -> stub.position(PositionRequest.newBuilder().setPartial(true).build()));
     }
   }
 

@@ -8,7 +8,7 @@ import picocli.CommandLine.Command;
 @Command(
     description =
         "Prints a position that covers this node's commits. Waits until they are"
-            + " committed to the order log. Pass the position to `marmot wait` on another node.",
+            + " committed to the order log. Pass the position to `marmot wait` on another node. Exits with 1 while a row or table of this node does not replicate.",
     mixinStandardHelpOptions = true)
 final class PositionCommand extends ReplyCommand {
   PositionCommand(Environment environment) {

@@ -169,6 +169,11 @@ final class StatusTable {
                 + " rejected rows, "
                 + status.getParkedRows()
                 + " deferred rows")
+        .row(
+            "  compared",
+            status.hasComparisonAgeMillis()
+                ? "%,d s ago".formatted(status.getComparisonAgeMillis() / 1_000)
+                : "-")
         .row("  schema", schema(status.getSchema()));
   }
 

@@ -17,7 +17,7 @@ import picocli.CommandLine.Option;
 @Command(
     description =
         "Checks that all nodes have the same rows. Compares at one order log position"
-            + " while writes continue. Exits with 0 if all nodes are equal, 5 if they differ,"
+            + " while writes continue. Exits with 0 if all nodes are equal, 5 if they differ or a row does not replicate,"
             + " and 3 if some did not answer and the rest are equal.",
     mixinStandardHelpOptions = true,
     sortOptions = false)
@@ -28,7 +28,7 @@ final class VerifyCommand extends PaneCommand {
   @Option(
       names = "--repair",
       description =
-          "Replace differing rows with the majority's, then compare again. Replaced rows go"
+          "Replace differing rows with the primary's, or else the majority's, then compare again. Replaced rows go"
               + " to the conflict log.")
   private boolean repair;
 
@@ -62,10 +62,14 @@ final class VerifyCommand extends PaneCommand {
   }
 
   private static ExitCode exitCode(VerifyReport report) {
-    if (report.getDifferencesCount() > 0) {
+    if (report.getDifferencesCount() > 0 || hasBehind(report)) {
       return ExitCode.FINDINGS;
     }
     return report.getEqual() ? ExitCode.OK : ExitCode.UNAVAILABLE;
+  }
+
+  private static boolean hasBehind(VerifyReport report) {
+    return report.getNodesList().stream().anyMatch(node -> node.getBehindCount() > 0);
   }
 
   private String text(VerifyReply reply) {
@@ -75,7 +79,7 @@ final class VerifyCommand extends PaneCommand {
     StringBuilder text = new StringBuilder();
     if (reply.hasBeforeRepair()) {
       append(reply.getBeforeRepair(), text);
-      text.append(reply.getResent()).append(" rows of the majority were sent again\n");
+      text.append(reply.getResent()).append(" rows were sent again\n");
     }
     append(reply.getReport(), text);
     List<DifferingTable> left = reply.getReport().getDifferencesList();
@@ -108,7 +112,10 @@ final class VerifyCommand extends PaneCommand {
 
   private static StringBuilder verdict(VerifyReport report, StringBuilder text) {
     long answered = report.getNodesList().stream().filter(VerifiedNode::getAnswered).count();
-    return text.append(report.getDifferencesCount() > 0 ? "DIFFERENT" : equal(report))
+    return text.append(
+            report.getDifferencesCount() > 0
+                ? "DIFFERENT"
+                : hasBehind(report) ? "INCOMPLETE" : equal(report))
         .append(" at position %d: ".formatted(report.getPosition()))
         .append("%d of %d nodes answered".formatted(answered, report.getNodesCount()));
   }
@@ -133,6 +140,9 @@ final class VerifyCommand extends PaneCommand {
         .append(", %,d rows left out".formatted(report.getLeftOut()))
         .append(", %d ms%n".formatted(report.getTookMillis()));
     for (VerifiedNode node : report.getNodesList()) {
+      node.getBehindList()
+          .forEach(
+              it -> text.append("node %d: %s%n".formatted(node.getNode(), RowText.printable(it))));
       if (!node.getMirrorDamage().isEmpty()) {
         text.append(
             "node %d makes its mirror again: %s%n"

@@ -119,6 +119,7 @@ class CoreTasksTest {
     filesThatDiffer_areMerged();
     keysChosenAfterTheMerge_doNotCollide();
     lostRow_isRestored_butNotUnderAnotherParent();
+    whatStaysBehind_isNamed();
     mirrorWithAWrongRow_isFoundByVerify_andMadeAgain();
     drainedNode_isShown_andNamedByAMove();
     lostDisk_isToldToJoin_andThatWorks();
@@ -222,6 +223,41 @@ class CoreTasksTest {
                 assertThat(on(1, "status") + on(2, "status")).doesNotContain("conflicts dismiss"));
   }
 
+  private String verifyWithWrongRow(Path mirror) throws SQLException {
+    try (Connection connection =
+            DriverManager.getConnection("jdbc:sqlite:" + mirror + "?busy_timeout=30000");
+        Statement statement = connection.createStatement()) {
+      statement.executeUpdate(
+          "BEGIN IMMEDIATE; UPDATE tags SET v='wrong' WHERE k='u'; DELETE FROM __marmot_change_log; COMMIT");
+    }
+    return on(1, "verify");
+  }
+
+  private void whatStaysBehind_isNamed() throws SQLException {
+    for (List<String> step :
+        List.of(
+            List.of(
+                "INSERT INTO tags(k, v) VALUES('big', zeroblob(9<<20))",
+                "table tags: 1 rows are not sent",
+                "DELETE FROM tags WHERE k='big'"),
+            List.of(
+                "CREATE TABLE n(k TEXT PRIMARY KEY); INSERT INTO n VALUES(NULL)",
+                "table n: rows with NULL",
+                "DROP TABLE n"),
+            List.of(
+                "CREATE TABLE h(rowid, _rowid_, oid)",
+                "table h is not replicated",
+                "DROP TABLE h"))) {
+      sql(2, step.get(0));
+      assertThat(on(2, "position")).startsWith("1 ").contains(step.get(1));
+      assertThat(on(1, "position")).startsWith("0 ");
+      assertThat(on(1, "barrier")).startsWith("1 ").contains("node 2: " + step.get(1));
+      assertThat(on(3, "verify")).startsWith("5 INCOMPLETE").contains("node 2: " + step.get(1));
+      sql(2, step.get(2));
+      assertThat(on(1, "barrier")).startsWith("0 ");
+    }
+  }
+
   private void mirrorWithAWrongRow_isFoundByVerify_andMadeAgain() throws Exception {
     assertThat(on(2, "barrier")).startsWith("0");
     Path mirror;
@@ -229,14 +265,13 @@ class CoreTasksTest {
         Files.list(Objects.requireNonNull(raftDirectories.get(2)).resolve("mirror"))) {
       mirror = files.filter(it -> it.toString().endsWith(".db")).findAny().orElseThrow();
     }
-    try (Connection connection =
-            DriverManager.getConnection("jdbc:sqlite:" + mirror + "?busy_timeout=30000");
-        Statement statement = connection.createStatement()) {
-      statement.executeUpdate(
-          "BEGIN IMMEDIATE; UPDATE tags SET v='wrong' WHERE k='u'; DELETE FROM __marmot_change_log; COMMIT");
-    }
-
-    assertThat(on(1, "verify"))
+    // The search for missed writes may come first, and correct the row.
+    assertThat(
+            await()
+                .atMost(SOON)
+                .until(
+                    () -> verifyWithWrongRow(mirror),
+                    it -> !it.startsWith("0 equal") || it.contains("mirror")))
         .startsWith("0 equal")
         .containsOnlyOnce("mirror")
         .contains("node 2 makes its mirror again: it has other rows than the file in table tags");

@@ -1,6 +1,7 @@
 package dev.marmot.node.control.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
@@ -31,6 +32,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -189,6 +191,26 @@ class SetupTest {
     assertThat(options.get("key-reserve")).isEqualTo(reserve);
     assertThat(output.toString().contains("the same job or lock"))
         .isEqualTo(writers.equals("primary") || flag.equals("--writers=all"));
+  }
+
+  @Test
+  void tableThatCannotReplicate_stopsANewCluster_unlessInitIsForcedToExcludeIt() throws Exception {
+    Path file =
+        database(
+            "CREATE TABLE t(id INTEGER PRIMARY KEY); CREATE TABLE \"a [b]\"(rowid, _rowid_, oid)");
+    assertThat(init(file, "--force")).as("%s", output).isZero();
+    assertThat(output.toString())
+        .contains("Excluded, so that each server keeps its own rows: a [b]");
+    Map<String, String> options = new HashMap<>(InstalledNode.options(state("a")));
+    String excluded = options.remove("exclude");
+
+    assertThatThrownBy(() -> Node.start(NodeConfigLoader.load(options, Map.of()), _ -> {}))
+        .hasMessageContaining("cannot replicate table a [b]: it declares no primary key");
+
+    options.put("exclude", excluded);
+    try (RunningNode node = Node.start(NodeConfigLoader.load(options, Map.of()), _ -> {})) {
+      node.control().awaitReady(Duration.ofSeconds(60));
+    }
   }
 
   @Test

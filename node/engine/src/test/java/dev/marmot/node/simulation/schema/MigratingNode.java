@@ -629,6 +629,17 @@ final class MigratingNode implements AutoCloseable {
     return UncertainTables.compare(store(), all.stream().map(MigratingNode::store).toList());
   }
 
+  /** No test that calls this writes behind the triggers. */
+  void assertFileFollowsMirror() {
+    var unused =
+        store()
+            .missedWrites()
+            .compare(
+                () -> true,
+                found ->
+                    assertThat(found).as("differences from the mirror on node %d", id).isEmpty());
+  }
+
   List<LoggedConflict> conflicts() {
     List<LoggedConflict> all = new ArrayList<>();
     life().store().kept().conflicts(0, all::add);

@@ -8,9 +8,11 @@ import dev.marmot.raft.RaftNode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -25,6 +27,12 @@ public final class Barrier {
   private final NodeId self;
   private final Replica replica;
 
+  /**
+   * @param position covers everything
+   * @param behind the rows and tables that stay on a node all the same, in words
+   */
+  public record Passed(long position, List<String> behind) {}
+
   public Barrier(RaftNode raft, NodeId self, Replica replica) {
     this.raft = raft;
     this.self = self;
@@ -32,10 +40,10 @@ public final class Barrier {
   }
 
   /**
-   * Completes with the position that covers everything; exceptionally with a message that names the
-   * node that did not answer. Until it completes nothing is known; calling again is safe.
+   * Completes when everything is there; exceptionally with a message that names the node that did
+   * not answer. Until it completes nothing is known; calling again is safe.
    */
-  public CompletionStage<Long> pass(Duration timeout) {
+  public CompletionStage<Passed> pass(Duration timeout) {
     long deadline = System.nanoTime() + timeout.toNanos();
     List<Member> servers = raft.servers();
     int own = servers.stream().map(Member::id).toList().indexOf(self);
@@ -44,9 +52,20 @@ public final class Barrier {
           new IllegalStateException("this node is not a member of the cluster now"));
     }
     List<CompletableFuture<Long>> flushed = new ArrayList<>();
+    Set<String> behind = new ConcurrentSkipListSet<>();
     for (Member member : servers) {
       flushed.add(
-          named(member, PeerCalls.flush(raft, member.id(), receivers(member.id()), timeout)));
+          named(
+              member,
+              PeerCalls.flush(raft, member.id(), receivers(member.id()), timeout, true)
+                  .thenApply(
+                      reply -> {
+                        reply
+                            .getBehindList()
+                            .forEach(
+                                it -> behind.add("node %d: %s".formatted(member.id().value(), it)));
+                        return reply.getPosition();
+                      })));
     }
     CompletableFuture<Long> mine = flushed.get(own);
     return all(flushed)
@@ -55,7 +74,9 @@ public final class Barrier {
                 replica
                     .reached(everything)
                     .orTimeout(Math.max(1, deadline - System.nanoTime()), TimeUnit.NANOSECONDS)
-                    .thenCombine(onOthers(mine.join(), deadline), (reached, unused) -> everything));
+                    .thenCombine(
+                        onOthers(mine.join(), deadline),
+                        (_, _) -> new Passed(everything, List.copyOf(behind))));
   }
 
   /** Who must have a node's conflict log. Only the links of this node are needed for that. */

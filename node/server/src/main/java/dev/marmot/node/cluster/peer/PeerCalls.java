@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -58,18 +59,28 @@ public final class PeerCalls {
       Consumer<NodeIdentity> introduced) {
     return Map.ofEntries(
         helloHandler(identity, standing, introduced),
-        FLUSH.by(
-            request ->
-                replica
-                    .flush(
-                        request.getReceiversList().stream().map(NodeId::new).toList(),
-                        Duration.ofMillis(request.getTimeoutMillis()))
-                    .thenApply(at -> FlushReply.newBuilder().setPosition(at).build())),
+        FLUSH.by(request -> flushed(replica, request)),
         AWAIT.by(
             request ->
                 replica
                     .reached(request.getPosition())
                     .thenApply(at -> AwaitPositionReply.newBuilder().setPosition(at).build())));
+  }
+
+  private static CompletionStage<FlushReply> flushed(Replica replica, FlushRequest request) {
+    Supplier<CompletionStage<FlushReply.Builder>> flush =
+        () ->
+            replica
+                .flush(
+                    request.getReceiversList().stream().map(NodeId::new).toList(),
+                    Duration.ofMillis(request.getTimeoutMillis()))
+                .thenApply(FlushReply.newBuilder()::setPosition);
+    return request.getWhole()
+        ? replica
+            .findMissedWrites()
+            .thenCompose(_ -> flush.get())
+            .thenCompose(reply -> replica.behind().thenApply(it -> reply.addAllBehind(it).build()))
+        : flush.get().thenApply(FlushReply.Builder::build);
   }
 
   /** What a witness answers: it has no commits of its own. */
@@ -113,12 +124,21 @@ public final class PeerCalls {
    */
   public static CompletableFuture<Long> flush(
       RaftNode raft, NodeId to, List<NodeId> receivers, Duration timeout) {
+    return flush(raft, to, receivers, timeout, false).thenApply(FlushReply::getPosition);
+  }
+
+  /**
+   * @param whole whether it looks for missed writes first, and says what stays behind
+   */
+  static CompletableFuture<FlushReply> flush(
+      RaftNode raft, NodeId to, List<NodeId> receivers, Duration timeout, boolean whole) {
     FlushRequest request =
         FlushRequest.newBuilder()
             .addAllReceivers(receivers.stream().map(NodeId::value).toList())
             .setTimeoutMillis(timeout.toMillis())
+            .setWhole(whole)
             .build();
-    return FLUSH.call(raft.to(to), request, timeout).thenApply(FlushReply::getPosition);
+    return FLUSH.call(raft.to(to), request, timeout);
   }
 
   /** Answers when another node's file stands at a position. */

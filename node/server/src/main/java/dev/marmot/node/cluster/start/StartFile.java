@@ -6,6 +6,7 @@ import dev.marmot.node.config.Address;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.sqlite.apply.backup.BackupSettings;
 import dev.marmot.sqlite.apply.snapshot.Adoption;
+import dev.marmot.sqlite.control.doctor.Unsupported;
 import dev.marmot.sqlite.file.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.file.content.InitialContent;
 import dev.marmot.sqlite.machine.store.Placeholder;
@@ -68,6 +69,7 @@ final class StartFile implements AutoCloseable {
     VersionPolicy.choose(holder, config.replication().versionDependent());
 
     if (!known && !newcomer && !adopts) {
+      refuseUnsupported(holder);
       BackupSettings restored = BackupSettings.of(holder);
       restored.policy().saveAsFirst(holder);
       FileOptions.firstSettings(config, restored).saveAsFirst(holder);
@@ -93,6 +95,19 @@ final class StartFile implements AutoCloseable {
     }
     directory.reset(Optional.empty());
     return store;
+  }
+
+  /** Writes to such a table would stay on this node. */
+  private void refuseUnsupported(Path file) throws IOException {
+    List<String> tables =
+        Unsupported.in(file, options.excluded()).stream()
+            .map(it -> "table %s: %s".formatted(it.table(), it.reason()))
+            .toList();
+    if (!tables.isEmpty()) {
+      throw new IOException(
+          "cannot replicate %s. To keep a table on each node instead, name it in --exclude"
+              .formatted(String.join(". Nor ", tables)));
+    }
   }
 
   /** What the opened file held when its changes began to be logged. */

@@ -27,12 +27,13 @@ final class Answers {
 
   private Answers() {}
 
-  static VerifyKeysReply keys(Reading reading) {
+  static VerifyKeysReply keys(Reading reading, List<String> behind) {
     Set<Long> undecided = reading.undecided();
     checkFew(undecided.size());
     return VerifyKeysReply.newBuilder()
         .setPosition(reading.state().position())
         .addAllUndecided(undecided)
+        .addAllBehind(behind)
         .build();
   }
 

@@ -1,9 +1,6 @@
 package dev.marmot.node.cluster.verify;
 
-import dev.marmot.node.common.runtime.LongWork;
 import dev.marmot.node.replication.Replicator;
-import dev.marmot.proto.v1.ControlGrpc;
-import dev.marmot.proto.v1.VerifyFence;
 import dev.marmot.raft.Failures;
 import dev.marmot.raft.JobThread;
 import dev.marmot.raft.NodeId;
@@ -108,18 +105,8 @@ public final class LeftOutRows implements AutoCloseable {
     replicator.flush().toCompletableFuture().get(); // the rebuild, and the rows that it has kept
     int made = schema.made();
     List<UncertainTable> tables = schema.uncertain();
-    // No operator has asked for this one: nobody sees or cancels it, and the daily one stays due.
-    try (Round round =
-        new Round(
-            raft,
-            self,
-            new LongWork().begin(ControlGrpc.getVerifyMethod()),
-            id -> Optional.empty())) {
-      round.compare(
-          fence ->
-              replicator.propose(
-                  fence.toBuilder().setVerify(VerifyFence.getDefaultInstance()).build()),
-          WAIT);
+    try (Round round = Round.unasked(raft, self)) {
+      round.compareQuietly(replicator, WAIT);
       if (made != schema.made() || !schema.pending().isEmpty()) {
         return false; // the names may mean other tables
       }

@@ -1,8 +1,6 @@
 package dev.marmot.node.cluster.verify;
 
 import com.google.protobuf.ByteString;
-import dev.marmot.node.control.ControlException;
-import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.proto.v1.VerifyRowsReply;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.WriterTerm;
@@ -19,8 +17,8 @@ import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 
 /**
- * Has a node of the majority send again what it has under the keys that differ, also where it has
- * nothing. Confined to the verifier's thread.
+ * Has the primary, or else a node of the majority, send again what it has under the keys that
+ * differ, also where it has nothing. Confined to the verifier's thread.
  */
 final class Repair {
   /** Rows of one node that are looked at together; bounds memory and messages. */
@@ -41,10 +39,16 @@ final class Repair {
   long run(WriterTerm term) {
     long sent = 0;
     for (Difference difference : round.differences()) {
+      int healer = healer(difference, term);
       List<Integer> others =
-          difference.differing().stream().filter(n -> !difference.missing().contains(n)).toList();
-      if (!difference.majority().isEmpty() && !others.isEmpty()) {
-        int healer = healer(difference, term);
+          round.having(difference.table()).stream()
+              .filter(
+                  n ->
+                      n != healer
+                          && (difference.differing().contains(n)
+                              || difference.differing().contains(healer)))
+              .toList();
+      if (round.having(difference.table()).contains(healer) && !others.isEmpty()) {
         sent +=
             repair(
                 difference,
@@ -61,16 +65,11 @@ final class Repair {
     return sent;
   }
 
+  /** 0 if there is none. */
   private int healer(Difference difference, WriterTerm term) {
-    return difference.majority().stream()
-        .filter(term::mayWrite)
-        .min(Comparator.comparing(node -> node != self))
-        .orElseThrow(
-            () ->
-                new ControlException(
-                    Kind.FAILED,
-                    "cannot repair table %s: it differs on the primary, and standbys send nothing; run `marmot primary move %d` first"
-                        .formatted(difference.table(), difference.majority().get(0))));
+    return term.hasOneWriter()
+        ? term.primary()
+        : difference.majority().stream().min(Comparator.comparing(node -> node != self)).orElse(0);
   }
 
   /**

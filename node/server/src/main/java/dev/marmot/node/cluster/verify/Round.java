@@ -4,6 +4,8 @@ import dev.marmot.node.common.runtime.LongWork;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.replication.NotStartedException;
+import dev.marmot.node.replication.Replicator;
+import dev.marmot.proto.v1.ControlGrpc;
 import dev.marmot.proto.v1.DifferingTable;
 import dev.marmot.proto.v1.Fence;
 import dev.marmot.proto.v1.VerifiedNode;
@@ -45,6 +47,7 @@ final class Round implements AutoCloseable {
   private final LongWork.Task task;
   private final Function<String, Optional<Reading>> readings;
   private final Map<Integer, String> errors = new TreeMap<>();
+  private final Map<Integer, List<String>> behind = new TreeMap<>();
   private final Set<Long> undecided = new HashSet<>();
   private final String id = UUID.randomUUID().toString();
   private final long startNanos = System.nanoTime();
@@ -71,6 +74,21 @@ final class Round implements AutoCloseable {
     this.calls = new VerifyCalls(raft, id);
   }
 
+  /** One that no operator has asked for: nobody sees or cancels it. */
+  static Round unasked(RaftNode raft, NodeId self) {
+    return new Round(
+        raft, self, new LongWork().begin(ControlGrpc.getVerifyMethod()), _ -> Optional.empty());
+  }
+
+  /** Compares so that the daily comparison stays due. */
+  void compareQuietly(Replicator replicator, Duration wait) {
+    compare(
+        fence ->
+            replicator.propose(
+                fence.toBuilder().setVerify(VerifyFence.getDefaultInstance()).build()),
+        wait);
+  }
+
   /**
    * Sets the fence and compares what the nodes have there.
    *
@@ -87,6 +105,7 @@ final class Round implements AutoCloseable {
     Map<Integer, VerifyKeysReply> keys = answers(asked);
     checkSomebody(keys.keySet());
     keys.values().forEach(reply -> undecided.addAll(reply.getUndecidedList()));
+    keys.forEach((node, reply) -> behind.put(node, reply.getBehindList()));
     Answers.checkFew(undecided.size());
     Optional<Reading> own = readings.apply(id);
     task.step(
@@ -211,6 +230,19 @@ final class Round implements AutoCloseable {
     return differences;
   }
 
+  /** The nodes that differ, and whose files may have writes that their mirrors lack. */
+  Set<Integer> suspects() {
+    return hashes.keySet().stream()
+        .filter(
+            node ->
+                differences.stream()
+                    .anyMatch(
+                        it ->
+                            !reply(node).getMirrorCompared()
+                                || reply(node).getMirrorDifferencesList().contains(it.table())))
+        .collect(Collectors.toSet());
+  }
+
   VerifyCalls calls() {
     return calls;
   }
@@ -235,7 +267,11 @@ final class Round implements AutoCloseable {
   VerifyReport report() {
     VerifyReport.Builder report =
         VerifyReport.newBuilder()
-            .setEqual(complete() && differences.isEmpty() && indexes.differences().isEmpty())
+            .setEqual(
+                complete()
+                    && differences.isEmpty()
+                    && indexes.differences().isEmpty()
+                    && behind.values().stream().allMatch(List::isEmpty))
             .setSearchIndexes(indexes.compared())
             .addAllNotCompared(indexes.notCompared())
             .setPosition(
@@ -253,6 +289,7 @@ final class Round implements AutoCloseable {
               .setAnswered(hashes.containsKey(node))
               .setMirrorCompared(reply(node).getMirrorCompared())
               .setMirrorDamage(mirrorDamage(node))
+              .addAllBehind(behind.getOrDefault(node, List.of()))
               .setError(errors.getOrDefault(node, "")));
     }
     for (Difference difference : differences) {

@@ -14,6 +14,7 @@ import dev.marmot.raft.Failures;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.RaftNode;
 import java.time.Duration;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -73,12 +74,12 @@ public final class Verifier implements AutoCloseable {
   private VerifyReply run(Duration wait, boolean repair, LongWork.Task task) {
     VerifyReply.Builder reply = VerifyReply.newBuilder();
     long sent;
-    try (Round round = compare(wait, task)) {
+    try (Round round = compareWithMissedWrites(wait, task)) {
       VerifyReport report = noted(round.report());
       if (!repair || report.getEqual() || !round.complete()) {
         return reply.setReport(report).build();
       }
-      task.step("resending the rows of the majority");
+      task.step("resending the right rows");
       sent = new Repair(self.value(), round).run(replicator.state().writers());
       reply.setBeforeRepair(report).setResent(sent).setReport(report);
     }
@@ -92,6 +93,31 @@ public final class Verifier implements AutoCloseable {
     }
   }
 
+  /** A difference may be a write that no trigger has seen, which a repair must not take back. */
+  private Round compareWithMissedWrites(Duration wait, LongWork.Task task) {
+    Round first = compare(wait, task);
+    Set<Integer> suspects = first.suspects();
+    if (suspects.isEmpty() || replicator.state().writers().hasOneWriter()) {
+      return first;
+    }
+    first.close();
+    task.step("looking for writes that no trigger has seen");
+    Round.ask(suspects, first.calls()::compareMirror)
+        .forEach(
+            (node, answer) -> {
+              try {
+                var unused = task.await(answer);
+              } catch (CompletionException e) {
+                throw new ControlException(
+                    Kind.UNAVAILABLE,
+                    "cannot compare: the files differ, and node %d cannot tell now whether it has newer rows (%s); verify again"
+                        .formatted(node, Failures.reason(e)),
+                    e);
+              }
+            });
+    return compare(wait, task);
+  }
+
   private Round compare(Duration wait, LongWork.Task task) {
     return Round.compareAll(
         () -> new Round(raft, self, task, readings::reading), replicator::propose, wait);
@@ -100,7 +126,7 @@ public final class Verifier implements AutoCloseable {
   /** Waits until the rows that were sent again are on all nodes. */
   private long ordered(long sent, Duration wait) {
     try {
-      return barrier.pass(wait).toCompletableFuture().join();
+      return barrier.pass(wait).toCompletableFuture().join().position();
     } catch (CompletionException e) {
       Throwable cause = Failures.root(e);
       throw new ControlException(

@@ -8,6 +8,8 @@ import dev.marmot.proto.v1.VerifyHashesReply;
 import dev.marmot.proto.v1.VerifyHashesRequest;
 import dev.marmot.proto.v1.VerifyKeysReply;
 import dev.marmot.proto.v1.VerifyKeysRequest;
+import dev.marmot.proto.v1.VerifyMirrorReply;
+import dev.marmot.proto.v1.VerifyMirrorRequest;
 import dev.marmot.proto.v1.VerifyResendReply;
 import dev.marmot.proto.v1.VerifyResendRequest;
 import dev.marmot.proto.v1.VerifyRowsReply;
@@ -36,6 +38,9 @@ final class VerifyCalls {
       new PeerMethod<>("verify-resend", VerifyResendRequest.parser(), VerifyResendReply.parser());
   static final PeerMethod<VerifyCloseRequest, VerifyCloseReply> CLOSE =
       new PeerMethod<>("verify-close", VerifyCloseRequest.parser(), VerifyCloseReply.parser());
+
+  static final PeerMethod<VerifyMirrorRequest, VerifyMirrorReply> MIRROR =
+      new PeerMethod<>("verify-mirror", VerifyMirrorRequest.parser(), VerifyMirrorReply.parser());
 
   /** Reading and hashing a large file takes long, and nobody waits for it meanwhile. */
   private static final Duration WORK = Duration.ofMinutes(20);
@@ -97,6 +102,10 @@ final class VerifyCalls {
   CompletableFuture<VerifyResendReply> resend(int node, ByteString keys) {
     VerifyResendRequest request = VerifyResendRequest.newBuilder().setKeys(keys).build();
     return RESEND.call(raft.to(new NodeId(node)), request, WORK);
+  }
+
+  CompletableFuture<VerifyMirrorReply> compareMirror(int node) {
+    return MIRROR.call(raft.to(new NodeId(node)), VerifyMirrorRequest.getDefaultInstance(), WORK);
   }
 
   CompletableFuture<VerifyCloseReply> close(NodeId node, String mirrorDamage) {

@@ -10,8 +10,12 @@ import dev.marmot.raft.PeerHandler;
 import dev.marmot.sqlite.file.codec.ChangeSetCodec;
 import dev.marmot.sqlite.file.content.Reading;
 import dev.marmot.sqlite.machine.store.SqliteReplicaStore;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -50,6 +54,7 @@ public final class VerifyReadings implements AutoCloseable {
   private final ScheduledExecutorService thread;
 
   private volatile Consumer<String> distrustMirror = why -> {};
+  private volatile Optional<Path> timeFile = Optional.empty();
   private volatile Latest latest = new Latest(0, System.nanoTime());
 
   @GuardedBy("this")
@@ -69,7 +74,25 @@ public final class VerifyReadings implements AutoCloseable {
     JobThread.repeat(thread, "ending old readings", LOOK, LOOK, this::expire);
   }
 
-  /** When this node last passed the fence of a comparison, or was started. */
+  /** Has {@link #latest} outlast the process, as the time at which a file was last modified. */
+  public void keepTimeIn(Path file) throws IOException {
+    if (!Files.exists(file)) {
+      Files.createFile(file);
+    }
+    long age = System.currentTimeMillis() - Files.getLastModifiedTime(file).toMillis();
+    latest = new Latest(0, System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(Math.max(0, age)));
+    timeFile = Optional.of(file);
+  }
+
+  private static void touch(Path file) {
+    try {
+      Files.setLastModifiedTime(file, FileTime.from(Instant.now()));
+    } catch (IOException e) {
+      log.atWarn().setCause(e).log("time of the comparison not saved");
+    }
+  }
+
+  /** When this node last passed the fence of a comparison, or was first started. */
   public Latest latest() {
     return latest;
   }
@@ -86,6 +109,7 @@ public final class VerifyReadings implements AutoCloseable {
   public void fired(Fence fence, long position) {
     if (fence.getVerify().getAsker() != 0) {
       latest = new Latest(fence.getVerify().getAsker(), System.nanoTime());
+      timeFile.ifPresent(VerifyReadings::touch);
     }
     if (!fence.hasVerify() || isOver(fence.getId())) {
       return;
@@ -217,7 +241,7 @@ public final class VerifyReadings implements AutoCloseable {
         VerifyCalls.KEYS.by(
             request -> {
               checkApplies(request.getId());
-              return asked(request.getId()).ask(Answers::keys);
+              return asked(request.getId()).ask(reading -> Answers.keys(reading, store.behind()));
             }),
         VerifyCalls.HASHES.by(
             request -> {

@@ -29,6 +29,16 @@ public interface Replica {
     return flush();
   }
 
+  /** Completes when the writes that no trigger has seen are found, as far as that is quick. */
+  default CompletionStage<?> findMissedWrites() {
+    return CompletableFuture.completedFuture(true);
+  }
+
+  /** Its rows and tables that are not excluded and do not replicate, each with its remedy. */
+  default CompletionStage<List<String>> behind() {
+    return CompletableFuture.completedFuture(List.of());
+  }
+
   /** The nodes that may never return. */
   Set<Integer> removed();
 

@@ -139,8 +139,18 @@ public final class PaneClient implements AutoCloseable {
    * its own commits are on the others. Safe to repeat.
    */
   public BarrierReply barrier(Duration timeout) {
+    return barrier(timeout, false);
+  }
+
+  /**
+   * @param partial whether rows and tables that do not replicate are no failure
+   */
+  public BarrierReply barrier(Duration timeout, boolean partial) {
     BarrierRequest request =
-        BarrierRequest.newBuilder().setTimeoutMillis(timeout.toMillis()).build();
+        BarrierRequest.newBuilder()
+            .setTimeoutMillis(timeout.toMillis())
+            .setPartial(partial)
+            .build();
     return ask(timeout.plus(CALL_TIMEOUT), stub -> stub.barrier(request));
   }
 

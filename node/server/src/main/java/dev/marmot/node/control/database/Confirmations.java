@@ -6,6 +6,7 @@ import dev.marmot.node.replication.Replicator;
 import dev.marmot.sqlite.capture.OversizedWrite;
 import dev.marmot.sqlite.file.db.WaitingClients;
 import dev.marmot.sqlite.machine.store.SqliteReplicaStore;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
@@ -63,10 +64,13 @@ final class Confirmations {
   Supplier<CompletableFuture<Long>> begin() {
     BooleanSupplier receipt = replicator.receipt();
     Optional<OversizedWrite> before = store.lastOversizedWrite();
+    Map<String, Long> keyless = store.writesWithoutKey();
     return () -> {
       clients.add();
       CompletableFuture<Long> confirmed =
-          flush(receipt).thenApply(position -> unlessOversized(before, position));
+          flush(receipt)
+              .thenApply(position -> unlessOversized(before, position))
+              .thenApply(position -> unlessKeyless(keyless, position));
       var unused = confirmed.whenComplete((position, failure) -> clients.remove(failure == null));
       return confirmed;
     };
@@ -81,6 +85,22 @@ final class Confirmations {
                     .get()
                     .map(compared -> compared.thenCompose(done -> flush(receipt)))
                     .orElseGet(() -> CompletableFuture.completedFuture(position)));
+  }
+
+  /** A trigger or a later statement may have given the row its key. */
+  private long unlessKeyless(Map<String, Long> before, long position) {
+    store
+        .writesWithoutKey()
+        .forEach(
+            (table, seq) -> {
+              if (!seq.equals(before.get(table)) && store.schema().unreplicated().contains(table)) {
+                throw new ControlException(
+                    Kind.FAILED,
+                    "cannot replicate a row of table %s: its primary key is NULL or above 1 MiB; give it another key, or delete it"
+                        .formatted(table));
+              }
+            });
+    return position;
   }
 
   private long unlessOversized(Optional<OversizedWrite> before, long position) {

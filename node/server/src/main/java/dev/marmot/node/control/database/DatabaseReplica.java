@@ -39,6 +39,8 @@ public final class DatabaseReplica implements WritableReplica {
   private final ConflictSharing conflicts;
   private final Confirmations confirmations;
 
+  private volatile Supplier<CompletionStage<?>> missedWrites =
+      () -> CompletableFuture.completedFuture(true);
   private volatile boolean caughtUp;
   private volatile long startedAt = -1;
   private volatile long workedAt = Lease.now();
@@ -66,6 +68,22 @@ public final class DatabaseReplica implements WritableReplica {
    */
   public void awaitLeftOutRows(Supplier<Optional<CompletableFuture<?>>> comparison) {
     confirmations.await(comparison);
+  }
+
+  /** Sets what {@link #findMissedWrites} waits for. */
+  public void findMissedWritesBy(Supplier<CompletionStage<?>> search) {
+    missedWrites = search;
+  }
+
+  @Override
+  public CompletionStage<?> findMissedWrites() {
+    return missedWrites.get();
+  }
+
+  /** Reads the file, which the applier's thread must not wait for. */
+  @Override
+  public CompletionStage<List<String>> behind() {
+    return CompletableFuture.supplyAsync(store::behind, Thread::startVirtualThread);
   }
 
   @Override

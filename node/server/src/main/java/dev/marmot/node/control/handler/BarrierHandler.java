@@ -20,12 +20,15 @@ record BarrierHandler(Barrier barrier) {
     return barrier
         .pass(timeout)
         .handle(
-            (position, failure) -> {
+            (passed, failure) -> {
               if (failure != null) {
                 throw failed(failure, timeout);
               }
+              if (!request.getPartial()) {
+                Behind.check(passed.behind());
+              }
               return BarrierReply.newBuilder()
-                  .setPosition(position)
+                  .setPosition(passed.position())
                   .setTookMillis(TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start))
                   .build();
             });

@@ -1,6 +1,7 @@
 package dev.marmot.node.control.handler;
 
 import dev.marmot.node.cluster.peer.PeerWatch;
+import dev.marmot.node.cluster.verify.MissedWriteSearch;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.control.database.DatabaseReplica;
 import dev.marmot.node.failover.primary.Primaries;
@@ -20,7 +21,8 @@ public record NodeParts(
     RaftNode raft,
     PeerWatch peers,
     Primaries primaries,
-    Served served) {
+    Served served,
+    MissedWriteSearch missedWrites) {
   /**
    * Up to where a log is applied. The shards' logs are staging: what of them is applied shows in
    * the order log.

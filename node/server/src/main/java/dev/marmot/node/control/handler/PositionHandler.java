@@ -48,6 +48,11 @@ record PositionHandler(Replica replica, Supplier<CompletionStage<Long>> confirm)
 
   CompletionStage<PositionReply> position(PositionRequest request) {
     return within(confirm.get().toCompletableFuture(), Limits.timeout(0), "order everything")
+        .thenCompose(
+            position ->
+                request.getPartial()
+                    ? CompletableFuture.completedFuture(position)
+                    : replica.behind().thenAccept(Behind::check).thenApply(_ -> position))
         .thenApply(position -> PositionReply.newBuilder().setPosition(position).build());
   }
 

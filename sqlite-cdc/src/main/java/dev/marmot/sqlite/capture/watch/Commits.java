@@ -1,0 +1,8 @@
+package dev.marmot.sqlite.capture.watch;
+
+/**
+ * How often commits of other connections were seen. Immutable.
+ *
+ * @param keyless those of them that logged no key
+ */
+public record Commits(long all, long keyless) {}
