@@ -81,9 +81,7 @@ final class LocalApplication {
                 new HttpClientOptions()
                     .setConnectTimeout(CONNECT_MILLIS)
                     .setKeepAliveTimeout(KEEP_ALIVE_SECONDS)
-                    .setIdleTimeout(HttpProxy.stalledSeconds(config))
-                    .setMaxHeaderSize(BodyMemory.HEAD_BYTES)
-                    .setMaxChunkSize(BodyMemory.SMALL_PART_BYTES))
+                    .setIdleTimeout(HttpProxy.stalledSeconds(config)))
             .with(
                 new PoolOptions()
                     .setHttp1MaxSize(MOST_CONNECTIONS)

@@ -6,6 +6,8 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.handler.codec.http.HttpClientCodec;
+import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
 import io.netty.handler.codec.http.HttpHeaders;
@@ -33,6 +35,16 @@ final class MessageFilter extends ChannelInboundHandlerAdapter {
 
   /** On a connection to the application. */
   static void forResponses(HttpConnection connection) {
+    // Its lines may end with a bare line feed (RFC 9112, section 2.2). Those of clients may not.
+    HttpDecoderConfig lenient =
+        new HttpDecoderConfig()
+            .setStrictLineParsing(false)
+            .setMaxHeaderSize(BodyMemory.HEAD_BYTES)
+            .setMaxChunkSize(BodyMemory.SMALL_PART_BYTES);
+    ((ConnectionBase) connection)
+        .channel()
+        .pipeline()
+        .replace("codec", "codec", new HttpClientCodec(lenient, false, false));
     install(connection, () -> {});
   }
 

@@ -31,6 +31,12 @@ final class HttpSocket implements AutoCloseable {
     return this;
   }
 
+  /** Leaves line feeds as they are. */
+  HttpSocket sendBare(String text) throws IOException {
+    out.write(text.getBytes(StandardCharsets.ISO_8859_1));
+    return this;
+  }
+
   HttpSocket endOutput() throws IOException {
     socket.shutdownOutput();
     return this;

@@ -355,6 +355,17 @@ class ProxyHttpTest {
   }
 
   @Test
+  void bareLineFeed_isAcceptedFromTheApplicationOnly() throws Exception {
+    Proxied node = nodes.add(Map.of());
+    HttpSocket client = node.request(GET);
+    HttpSocket application = node.accept();
+    application.head();
+    application.sendBare("HTTP/1.1 500 Internal Server Error\r\nContent-Length: 5\r\n\nsorry");
+    assertThat(client.message()).startsWith("HTTP/1.1 500").endsWith("sorry");
+    assertThat(client.sendBare("GET / HTTP/1.1\r\nHost: a\r\n\n").rest()).contains(" 400 ");
+  }
+
+  @Test
   void closeInAList_endsEitherConnection() throws Exception {
     Proxied node = nodes.add(Map.of());
     HttpSocket client = node.request("GET / HTTP/1.1\nHost: a\nConnection: TE, Close\n\n");
