@@ -45,6 +45,26 @@ public record TriggerSql(
     return new TriggerSql(event(tokens), writes, raises, reads(tokens, body), calls(tokens));
   }
 
+  /** The folded names of the tables that a script updates or deletes from, outside of triggers. */
+  public static Set<String> updatedBy(String script) {
+    List<Token> tokens = SqlTokens.of(script);
+    List<String> writes = new ArrayList<>();
+    boolean inTrigger = false;
+    for (int i = 0; i < tokens.size(); i++) {
+      Token token = tokens.get(i);
+      if (i > 0 && !tokens.get(i - 1).symbol(';')) {
+        inTrigger |=
+            token.is("TRIGGER")
+                && Stream.of("CREATE", "TEMP", "TEMPORARY").anyMatch(tokens.get(i - 1)::is);
+      } else if (inTrigger) {
+        inTrigger = !token.is("END");
+      } else if (token.is("UPDATE") || token.is("DELETE") || token.is("WITH")) {
+        target(tokens, i, writes);
+      }
+    }
+    return Set.copyOf(writes);
+  }
+
   /** Whether the body writes or reads the table. */
   public boolean uses(String table) {
     return writes.contains(Sql.fold(table)) || reads.contains(Sql.fold(table));

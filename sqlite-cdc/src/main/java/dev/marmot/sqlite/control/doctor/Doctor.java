@@ -10,6 +10,7 @@ import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.SchemaReader;
 import dev.marmot.sqlite.schema.TablePatterns;
 import dev.marmot.sqlite.schema.TableSchema;
+import dev.marmot.sqlite.schema.TriggerSql;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -45,9 +46,14 @@ public final class Doctor {
             .withExcluded(excluded)
             .withSchema(new SchemaPace(Duration.ZERO));
     try (Connection connection = new DatabaseFile(path, LOCK_WAIT).connectReadOnly()) {
-      TriedScript tried = TriedScript.run(connection, options, script);
+      String up = MigrationFile.up(script);
+      TriedScript tried = TriedScript.run(connection, options, up);
       Duration longest = options.schema().orElseThrow().longestLock();
-      return PlannedChange.of(connection, tried.before(), tried.after(), longest);
+      return PlannedChange.withWrites(
+          connection,
+          tried.before(),
+          PlannedChange.of(connection, tried.before(), tried.after(), longest),
+          TriggerSql.updatedBy(up));
     } catch (SQLException | IOException e) {
       throw new DatabaseFileException(
           "cannot plan the migration of "

@@ -9,6 +9,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,7 +30,9 @@ public record PlannedChange(String table, Way way, long rows, Duration time) {
     /** Rows are copied in short steps, while the application goes on writing. */
     IN_STEPS,
     /** Rows are copied, or read for an index, while the application cannot write. */
-    LOCKED
+    LOCKED,
+    /** The script updates or deletes up to all rows, which travel as any others do. */
+    WRITTEN
   }
 
   /**
@@ -47,8 +50,7 @@ public record PlannedChange(String table, Way way, long rows, Duration time) {
       if (table == null || !table.equals(old) || !time.isZero()) {
         boolean slow =
             LockEstimate.mayExceed(time, longest, LockEstimate.onlyIndexes(from, to, old));
-        long rows = Statements.number(file, "SELECT count(*) FROM main." + Sql.quote(old.name()));
-        plan.add(new PlannedChange(old.name(), way(old, table, time, slow), rows, time));
+        plan.add(new PlannedChange(old.name(), way(old, table, time, slow), rows(file, old), time));
       }
     }
     for (MigratedTable table : to.tables().values()) {
@@ -57,6 +59,24 @@ public record PlannedChange(String table, Way way, long rows, Duration time) {
       }
     }
     return plan;
+  }
+
+  /** Adds the tables of the file whose rows a script writes, by their folded names. */
+  public static List<PlannedChange> withWrites(
+      Connection file, FileSchema from, List<PlannedChange> plan, Set<String> written)
+      throws SQLException {
+    List<PlannedChange> all = new ArrayList<>(plan);
+    for (MigratedTable table : from.tables().values()) {
+      if (written.contains(Sql.fold(table.name()))) {
+        all.removeIf(it -> it.table().equals(table.name()) && it.way() == Way.AT_ONCE);
+        all.add(new PlannedChange(table.name(), Way.WRITTEN, rows(file, table), Duration.ZERO));
+      }
+    }
+    return all;
+  }
+
+  private static long rows(Connection file, MigratedTable table) throws SQLException {
+    return Statements.number(file, "SELECT count(*) FROM main." + Sql.quote(table.name()));
   }
 
   /** How long the application could not write. */

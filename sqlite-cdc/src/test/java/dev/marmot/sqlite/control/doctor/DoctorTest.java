@@ -99,6 +99,17 @@ class DoctorTest {
     assertThat(doctor.plan(file, "ALTER TABLE large ADD COLUMN c"))
         .extracting(PlannedChange::way)
         .containsExactly(PlannedChange.Way.AT_ONCE);
+    for (String migration :
+        List.of(
+            "-- +goose Up\r\n%s\r\n-- +goose Down\r\nDROP TABLE large;",
+            "-- migrate:down\nDROP TABLE large;\n-- migrate:up transaction:false\n%s",
+            ".timeout 5000\n%s")) {
+      String backfill =
+          "ALTER TABLE large ADD COLUMN c; CREATE TRIGGER g AFTER INSERT ON gone BEGIN SELECT 1; DELETE FROM keyless; END; UPDATE Large SET c=a;";
+      assertThat(doctor.plan(file, migration.formatted(backfill)))
+          .extracting(change -> change.table() + " " + change.way() + " " + change.rows())
+          .containsExactly("large WRITTEN 200000");
+    }
     assertThat(Files.readAllBytes(file)).isEqualTo(before);
     assertThatThrownBy(() -> doctor.plan(file, "DROP TABLE lacking"))
         .hasMessageContaining("no such table: lacking");

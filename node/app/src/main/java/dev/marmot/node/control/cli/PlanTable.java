@@ -18,14 +18,18 @@ final class PlanTable {
     TextTable table = new TextTable().row("TABLE", "ROWS", "ON OTHER NODES", "ABOUT");
     for (PlannedChange change : plan) {
       table.row(
-          RowText.printable(change.table()),
-          change.rows(),
-          words(change.way()),
-          change.time().toSeconds() == 0 ? "at once" : change.time().toSeconds() + " s");
+          RowText.printable(change.table()), change.rows(), words(change.way()), time(change));
     }
     StringBuilder text = new StringBuilder();
     table.appendTo(text);
     return text.toString().stripTrailing();
+  }
+
+  private static String time(PlannedChange change) {
+    if (change.way() == Way.WRITTEN) {
+      return "depends on the rows";
+    }
+    return change.time().toSeconds() == 0 ? "at once" : change.time().toSeconds() + " s";
   }
 
   private static String words(Way way) {
@@ -35,6 +39,7 @@ final class PlanTable {
       case AT_ONCE -> "no row is written";
       case IN_STEPS -> "rows are copied, applications can keep writing";
       case LOCKED -> "rows are copied, APPLICATIONS CANNOT WRITE";
+      case WRITTEN -> "up to all rows are written, APPLICATIONS CANNOT WRITE";
     };
   }
 
