@@ -127,13 +127,11 @@ final class InitCommand implements Callable<Integer> {
     return examineDatabase(data, TablePatterns.of(excluded), options);
   }
 
-  /** A new cluster does not start with them. Two options can make them replicate after all. */
+  /** A new cluster does not start with them. One option can make them replicate after all. */
   private void excludeUnsupported(
       Path database, TablePatterns excluded, Map<String, String> options) {
     List<String> tables =
-        !Files.exists(database)
-                || options.containsKey("version-dependent-tables")
-                || options.containsKey("load-extension")
+        !Files.exists(database) || options.containsKey("version-dependent-tables")
             ? List.of()
             : Unsupported.in(database, excluded).stream()
                 .map(DatabaseSchema.RefusedTable::table)
