@@ -40,6 +40,7 @@ import dev.marmot.node.common.calls.CallHandlers;
 import dev.marmot.node.common.runtime.LongWork;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.control.database.DatabaseReplica;
+import dev.marmot.node.control.database.StartWait;
 import dev.marmot.node.control.database.UnprotectedData;
 import dev.marmot.node.control.handler.KeyWatch;
 import dev.marmot.node.control.handler.NodeControl;
@@ -164,6 +165,7 @@ final class Assembly {
     PeerWatch peers = parts.add(new PeerWatch(raft, self, identity));
     late.peers().complete(peers);
     dealer.compareClocks(peers::clocksAhead);
+    replica.catchesUpIf(() -> StartWait.of(self, raft, peers));
     Primaries primaries = availability.start(raft, meters);
     NodeParts node =
         new NodeParts(

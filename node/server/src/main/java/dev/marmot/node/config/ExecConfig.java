@@ -95,7 +95,7 @@ public record ExecConfig(
     NodeOptions.flag(
         spec,
         WAIT,
-        "Start the application only once this node has caught up; by default it starts on old rows after 5 s.");
+        "Start the application only once this node has caught up; by default it starts on old rows after 5 s without a majority.");
     HealthConfig.describe(spec);
   }
 

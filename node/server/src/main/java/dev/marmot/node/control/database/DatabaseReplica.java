@@ -24,8 +24,6 @@ import java.util.stream.Collectors;
 
 /** The file of {@code --db-path}. Thread-safe. */
 public final class DatabaseReplica implements WritableReplica {
-  /** Without a quorum a writer's application starts after this time, on the rows that it has. */
-  private static final long QUORUM_WAIT_MILLIS = 5_000;
 
   /** For so long a primary may fail to capture or apply, as on a full disk. */
   private static final long ERROR_MILLIS = 10_000;
@@ -38,11 +36,13 @@ public final class DatabaseReplica implements WritableReplica {
   private final SqliteReplicaStore store;
   private final ConflictSharing conflicts;
   private final Confirmations confirmations;
+  private final StartWait startWait = new StartWait();
 
   private volatile Supplier<CompletionStage<?>> missedWrites =
       () -> CompletableFuture.completedFuture(true);
   private volatile boolean caughtUp;
-  private volatile long startedAt = -1;
+  private volatile boolean started;
+  private volatile Supplier<StartWait.Prospect> prospect = () -> StartWait.Prospect.ELECTING;
   private volatile long workedAt = Lease.now();
   private volatile long appliedAt = Lease.now();
   private volatile long applied;
@@ -172,13 +172,25 @@ public final class DatabaseReplica implements WritableReplica {
 
   @Override
   public boolean isUsable() {
-    if (startedAt < 0 && replicator.progress().isPresent() && !needsSnapshot()) {
-      startedAt = Lease.now();
+    if (!started && replicator.progress().isPresent() && !needsSnapshot()) {
+      started = true;
     }
-    return startedAt >= 0
-        && (hasCaughtUp() || Lease.now() - startedAt > QUORUM_WAIT_MILLIS)
+    return started
+        && (hasCaughtUp() || startWait.isOver(Lease.now(), this::prospect))
         && store.doubt().isEmpty()
         && !isRollingBack();
+  }
+
+  /** A held schema change may wait for the very application that is to start. */
+  private StartWait.Prospect prospect() {
+    return replicator.hold().state().isPresent() || replicator.error().isPresent()
+        ? StartWait.Prospect.NONE
+        : prospect.get();
+  }
+
+  /** Sets what tells whether the other nodes let the file catch up. */
+  public void catchesUpIf(Supplier<StartWait.Prospect> others) {
+    prospect = others;
   }
 
   @Override
