@@ -138,12 +138,12 @@ final class Assembly {
     first.whileWaiting(store::captureSchemaChange); // new tables need their key blocks
     Meters meters = meters(replicator, late);
     ConflictFetcher fetcher = parts.add(new ConflictFetcher(self, late.raft(), store, replicator));
-    DatabaseReplica replica = new DatabaseReplica(config, replicator, store, sharing);
-    Map<String, PeerHandler> handlers = late.handlers(identity, replicator, replica);
+
     SettingsWatch settings = settings(store);
     MissedWriteSearch missed =
         parts.add(new MissedWriteSearch(self, directory.path(), late.raft(), replicator, store));
-    replica.findMissedWritesBy(missed::searchIfQuick);
+    DatabaseReplica replica = new DatabaseReplica(config, replicator, store, sharing, missed);
+    Map<String, PeerHandler> handlers = late.handlers(identity, replicator, replica);
     addAll(handlers, donor.handlers(), readings.handlers(), first.handlers(), missed.handlers());
     addAll(handlers, MirrorSurvey.handlers(replicator), KeySpreading.handlers(store, replicator));
     addAll(handlers, ConflictCalls.handlers(store), rows.handlers(), settings.handlers());
@@ -169,16 +169,7 @@ final class Assembly {
     Primaries primaries = availability.start(raft, meters);
     NodeParts node =
         new NodeParts(
-            config,
-            identity,
-            store,
-            replicator,
-            replica,
-            raft,
-            peers,
-            primaries,
-            availability,
-            missed);
+            config, identity, store, replicator, replica, raft, peers, primaries, availability);
     Opened opened =
         new Opened(directory, prepared, first, rows, readings, settings, feed, availability);
     return serve(node, opened, late, meters, fetcher);
@@ -247,6 +238,7 @@ final class Assembly {
     admission.ifPresent(joining -> obstacles.add(joining::state));
     LeftOutRows leftOut = parts.add(new LeftOutRows(raft, self, replicator, store.schema()));
     node.replica().awaitLeftOutRows(leftOut::compareRebuilds);
+    var unused = parts.<AutoCloseable>add(node.replica().missedWrites()::stop);
     RegularVerify verify = verify(node, opened.readings(), meters);
     NodeHealth health =
         parts.add(new NodeHealth(node, obstacles, warnings(node, opened, verify, meters)));
@@ -270,7 +262,7 @@ final class Assembly {
             verify::start,
             conflicts::start,
             leftOut::start,
-            node.missedWrites()::start);
+            node.replica().missedWrites()::start);
     replicateOnceAgreed(node, opened, later);
     admission.ifPresent(Admission::start);
     health.start();
@@ -408,7 +400,7 @@ final class Assembly {
         Stream.of(
                 opened.settings().warnings(),
                 verify.warnings(),
-                node.missedWrites().warnings(),
+                node.replica().missedWrites().warnings(),
                 opened.feed().warnings(),
                 opened.feed().mirror().warnings(),
                 opened.availability().warnings(),

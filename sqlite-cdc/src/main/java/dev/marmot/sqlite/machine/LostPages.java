@@ -12,9 +12,7 @@ import java.util.List;
  * conflict log. Confined to one apply transaction.
  */
 public record LostPages(ApplyTransaction tx, int self) {
-  /**
-   * @param ordered the mirror's rows and tombstones at the file's position
-   */
+  /** Takes the mirror's rows and tombstones at the file's position */
   public void restore(List<RowImage> ordered) {
     List<ReplicaRow> rows = new ArrayList<>();
     for (RowImage image : ordered) {

@@ -1,13 +1,13 @@
 package dev.marmot.node.cluster;
 
-import java.io.IOException;
-import java.util.stream.Stream;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -75,32 +75,39 @@ class VerifyCampaign {
   }
 
   private static Path mirror(Path home) throws IOException {
- try (Stream<Path> files = Files.walk(home)) {
-  return files.filter(it -> it.toString().matches(".*/node-2/mirror/.*[.]db")).findAny().orElseThrow();
- }
-}
+    try (Stream<Path> files = Files.walk(home)) {
+      return files
+          .filter(it -> it.toString().matches(".*/node-2/mirror/.*[.]db"))
+          .findAny()
+          .orElseThrow();
+    }
+  }
 
-private static String falsify(String file) {
- return """
+  private static String falsify(String file) {
+    return """
         CREATE TEMP TABLE newest AS SELECT ifnull(max(seq), 0) AS seq FROM @.__marmot_change_log;
         UPDATE @.notes SET v='falsified' WHERE k='truth';
         DELETE FROM @.notes WHERE k='lost';
         INSERT INTO @.notes VALUES('invented', 2);
         DELETE FROM @.__marmot_change_log WHERE seq>(SELECT seq FROM newest);
         DROP TABLE newest;
-        """.replace("@", file);
-}
+        """
+        .replace("@", file);
+  }
 
-private static void falsifiedRows_areFound_andRepaired(Cluster cluster) throws Exception {
+  private static void falsifiedRows_areFound_andRepaired(Cluster cluster) throws Exception {
     Path database = cluster.node(2).database();
-// In the file alone, they would count as writes.
-Tools.sqlite(database, """
+    // In the file alone, they would count as writes.
+    Tools.sqlite(
+        database,
+        """
         ATTACH '%s' AS mirror;
         BEGIN IMMEDIATE;
         %s
         %s
         COMMIT;
-        """.formatted(mirror(database.getParent()), falsify("main"), falsify("mirror")));
+        """
+            .formatted(mirror(database.resolveSibling("")), falsify("main"), falsify("mirror")));
     Run different = Run.marmot(cluster.node(1), "verify");
     assertThat(different.text())
         .startsWith("DIFFERENT at position")
@@ -109,8 +116,7 @@ Tools.sqlite(database, """
 
     // Asked of the node that is wrong: one of the others repairs it.
     Run repaired = Run.marmot(cluster.node(2), "verify", "--repair");
-    assertThat(repaired.text())
-        .contains("3 rows were sent again\nequal at position");
+    assertThat(repaired.text()).contains("3 rows were sent again\nequal at position");
     assertThat(repaired.exitCode()).isZero();
     for (NodeProcess node : cluster.nodes()) {
       assertThat(Tools.sqlite(node.database(), "SELECT * FROM notes ORDER BY k;"))

@@ -37,9 +37,7 @@ public final class MirrorScan implements AutoCloseable {
     this.goesOn = goesOn;
   }
 
-  /**
-   * @param goesOn is asked before each slice
-   */
+  /** Asks {@code goesOn} before each slice. */
   public static MirrorScan open(Path file, Path mirror, BooleanSupplier goesOn)
       throws SQLException {
     Connection connection = new DatabaseFile(file, LOCK_WAIT).connectReadOnly();

@@ -37,6 +37,9 @@ final class CommitCheck implements AutoCloseable {
   @GuardedBy("this")
   private long lookedSeq;
 
+  @GuardedBy("this")
+  private long lookedCookie;
+
   private volatile Commits commits = new Commits(0, 0);
   private volatile boolean committing;
   private volatile boolean ownCommit;
@@ -110,12 +113,13 @@ final class CommitCheck implements AutoCloseable {
       boolean committed = version != lookedVersion;
       lookedVersion = version;
       long seq = memory.checked().seq();
+      long cookie = memory.checkedCookie();
       if (committed) {
-        commits =
-            new Commits(
-                commits.all() + 1, commits.keyless() + (seq == lookedSeq && !committing ? 1 : 0));
+        boolean keyless = seq == lookedSeq && cookie == lookedCookie && !committing;
+        commits = new Commits(commits.all() + 1, commits.keyless() + (keyless ? 1 : 0));
       }
       lookedSeq = seq;
+      lookedCookie = cookie;
       return committed;
     }
   }

@@ -140,7 +140,7 @@ public final class BookkeepingMemory {
     return Objects.requireNonNull(checked.get());
   }
 
-  long checkedCookie() {
+  public long checkedCookie() {
     return checkedCookie.get();
   }
 

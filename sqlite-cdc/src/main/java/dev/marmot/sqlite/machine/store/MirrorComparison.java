@@ -135,7 +135,8 @@ public final class MirrorComparison {
     private final KnownFile known;
     private final BooleanSupplier goesOn;
     private final Consumer<List<Found>> differences;
-    private final Map<TableSchema, List<List<SqliteValue>>> suspects = new IdentityHashMap<>();
+    private final IdentityHashMap<TableSchema, List<List<SqliteValue>>> suspects =
+        new IdentityHashMap<>();
     private final DatabaseSchema schema;
     private final List<Found> found = new ArrayList<>();
     private int count;

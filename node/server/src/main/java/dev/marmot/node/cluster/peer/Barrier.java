@@ -28,6 +28,8 @@ public final class Barrier {
   private final Replica replica;
 
   /**
+   * The result of a barrier.
+   *
    * @param position covers everything
    * @param behind the rows and tables that stay on a node all the same, in words
    */

@@ -7,6 +7,7 @@ import dev.marmot.raft.JobThread;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.RaftNode;
+import dev.marmot.sqlite.WriterTerm;
 import dev.marmot.sqlite.capture.watch.Commits;
 import dev.marmot.sqlite.machine.store.MirrorComparison;
 import dev.marmot.sqlite.machine.store.SqliteReplicaStore;
@@ -21,6 +22,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -67,6 +69,7 @@ public final class MissedWriteSearch implements AutoCloseable {
   }
 
   public void start() {
+    pace = pace.excusing(store.missedWrites().commits());
     JobThread.repeat(thread, "looking for missed writes", LOOK, LOOK, this::look);
   }
 
@@ -108,9 +111,12 @@ public final class MissedWriteSearch implements AutoCloseable {
   }
 
   private void look() {
-    Duration pause = Duration.ofNanos(System.nanoTime() - endedNanos);
-    if (pace.isDue(
-        store.missedWrites().commits(), pause, !replicator.state().writers().hasOneWriter())) {
+    Commits commits = store.missedWrites().commits();
+    WriterTerm term = replicator.state().writers();
+    if (!term.mayWrite(self.value())) {
+      pace = pace.excusing(commits);
+    } else if (pace.isDue(
+        commits, Duration.ofNanos(System.nanoTime() - endedNanos), !term.hasOneWriter())) {
       var unused = search();
     }
   }
@@ -137,11 +143,10 @@ public final class MissedWriteSearch implements AutoCloseable {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } finally {
+      boolean done = complete;
       endedNanos = System.nanoTime();
       pace =
-          new SearchPace(
-              complete ? Optional.of(commits) : pace.covered(),
-              Duration.ofNanos(endedNanos - began));
+          pace.after(Optional.of(commits).filter(_ -> done), Duration.ofNanos(endedNanos - began));
       comparedNanos = complete ? OptionalLong.of(began) : comparedNanos;
     }
     return complete;
@@ -225,9 +230,17 @@ public final class MissedWriteSearch implements AutoCloseable {
     return complete;
   }
 
+  /** Call before the mirror closes. An interrupt could reach its files, so it comes last. */
+  public void stop() throws InterruptedException {
+    thread.shutdown();
+    if (!thread.awaitTermination(QUICK.toMillis(), TimeUnit.MILLISECONDS)) {
+      thread.shutdownNow();
+    }
+  }
+
   @Override
   public void close() throws IOException {
-    thread.shutdownNow();
+    thread.shutdown();
     boot.close();
   }
 }

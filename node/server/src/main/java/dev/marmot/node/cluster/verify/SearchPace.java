@@ -9,10 +9,11 @@ import java.util.Optional;
  * which bounds its share of the time. Immutable.
  *
  * @param covered the commits that the last complete search has covered; empty before the first
+ * @param keyless so many keyless commits call for no search
  * @param took the duration of the last search
  */
-record SearchPace(Optional<Commits> covered, Duration took) {
-  static final SearchPace FIRST = new SearchPace(Optional.empty(), Duration.ZERO);
+record SearchPace(Optional<Commits> covered, long keyless, Duration took) {
+  static final SearchPace FIRST = new SearchPace(Optional.empty(), 0, Duration.ZERO);
 
   private static final Duration AFTER_KEYLESS = Duration.ofSeconds(1);
   private static final Duration WITH_MIRROR = Duration.ofSeconds(10);
@@ -24,7 +25,22 @@ record SearchPace(Optional<Commits> covered, Duration took) {
   private static final int FACTOR = 200;
 
   boolean hasKeyless(Commits now) {
-    return now.keyless() != covered.map(Commits::keyless).orElse(0L);
+    return now.keyless() != keyless;
+  }
+
+  /**
+   * The keyless commits so far were Marmot's own, so that a start or a failover calls for no haste.
+   */
+  SearchPace excusing(Commits now) {
+    return new SearchPace(covered, now.keyless(), took);
+  }
+
+  /**
+   * @param commits those before the search, if it was complete
+   */
+  SearchPace after(Optional<Commits> commits, Duration duration) {
+    return new SearchPace(
+        commits.or(() -> covered), commits.map(Commits::keyless).orElse(keyless), duration);
   }
 
   /**

@@ -142,9 +142,7 @@ public final class PaneClient implements AutoCloseable {
     return barrier(timeout, false);
   }
 
-  /**
-   * @param partial whether rows and tables that do not replicate are no failure
-   */
+  /** The same; if {@code partial}, rows and tables that do not replicate are no failure. */
   public BarrierReply barrier(Duration timeout, boolean partial) {
     BarrierRequest request =
         BarrierRequest.newBuilder()

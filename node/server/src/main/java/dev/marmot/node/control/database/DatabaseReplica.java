@@ -1,6 +1,7 @@
 package dev.marmot.node.control.database;
 
 import dev.marmot.node.cluster.peer.ConflictSharing;
+import dev.marmot.node.cluster.verify.MissedWriteSearch;
 import dev.marmot.node.common.replica.WritableReplica;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.replication.Replicator;
@@ -35,11 +36,10 @@ public final class DatabaseReplica implements WritableReplica {
   private final Replicator replicator;
   private final SqliteReplicaStore store;
   private final ConflictSharing conflicts;
+  private final MissedWriteSearch missedWrites;
   private final Confirmations confirmations;
   private final StartWait startWait = new StartWait();
 
-  private volatile Supplier<CompletionStage<?>> missedWrites =
-      () -> CompletableFuture.completedFuture(true);
   private volatile boolean caughtUp;
   private volatile boolean started;
   private volatile Supplier<StartWait.Prospect> prospect = () -> StartWait.Prospect.ELECTING;
@@ -51,7 +51,9 @@ public final class DatabaseReplica implements WritableReplica {
       NodeConfig config,
       Replicator replicator,
       SqliteReplicaStore store,
-      ConflictSharing conflicts) {
+      ConflictSharing conflicts,
+      MissedWriteSearch missedWrites) {
+    this.missedWrites = missedWrites;
     this.self = config.self().value();
     this.replicator = replicator;
     this.store = store;
@@ -70,14 +72,13 @@ public final class DatabaseReplica implements WritableReplica {
     confirmations.await(comparison);
   }
 
-  /** Sets what {@link #findMissedWrites} waits for. */
-  public void findMissedWritesBy(Supplier<CompletionStage<?>> search) {
-    missedWrites = search;
+  public MissedWriteSearch missedWrites() {
+    return missedWrites;
   }
 
   @Override
   public CompletionStage<?> findMissedWrites() {
-    return missedWrites.get();
+    return missedWrites.searchIfQuick();
   }
 
   /** Reads the file, which the applier's thread must not wait for. */

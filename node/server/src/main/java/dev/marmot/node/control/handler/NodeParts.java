@@ -1,7 +1,6 @@
 package dev.marmot.node.control.handler;
 
 import dev.marmot.node.cluster.peer.PeerWatch;
-import dev.marmot.node.cluster.verify.MissedWriteSearch;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.control.database.DatabaseReplica;
 import dev.marmot.node.failover.primary.Primaries;
@@ -21,8 +20,7 @@ public record NodeParts(
     RaftNode raft,
     PeerWatch peers,
     Primaries primaries,
-    Served served,
-    MissedWriteSearch missedWrites) {
+    Served served) {
   /**
    * Up to where a log is applied. The shards' logs are staging: what of them is applied shows in
    * the order log.

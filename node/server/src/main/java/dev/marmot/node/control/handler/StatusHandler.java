@@ -71,7 +71,10 @@ record StatusHandler(
                     .addCertificatesBuilder()
                     .setOption(option)
                     .setExpiresMillis(end.toEpochMilli()));
-    node.missedWrites().age().ifPresent(age -> reply.setComparisonAgeMillis(age.toMillis()));
+    node.replica()
+        .missedWrites()
+        .age()
+        .ifPresent(age -> reply.setComparisonAgeMillis(age.toMillis()));
     for (LogStatus status : node.raft().status()) {
       reply.addLogs(log(status, node.applied(status), node.raft()));
     }

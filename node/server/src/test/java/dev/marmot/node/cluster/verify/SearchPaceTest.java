@@ -22,7 +22,8 @@ final class SearchPaceTest {
   })
   void search_followsCommitsAndTakesABoundedShare(
       long tookMillis, long all, long keyless, long pauseSeconds, boolean mirror, boolean due) {
-    SearchPace pace = new SearchPace(Optional.of(new Commits(5, 0)), Duration.ofMillis(tookMillis));
+    SearchPace pace =
+        new SearchPace(Optional.of(new Commits(5, 0)), 0, Duration.ofMillis(tookMillis));
 
     assertThat(pace.isDue(new Commits(all, keyless), Duration.ofSeconds(pauseSeconds), mirror))
         .isEqualTo(due);
