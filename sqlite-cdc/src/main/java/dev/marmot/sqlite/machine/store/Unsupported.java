@@ -1,4 +1,4 @@
-package dev.marmot.sqlite.control.doctor;
+package dev.marmot.sqlite.machine.store;
 
 import dev.marmot.sqlite.file.db.DatabaseFile;
 import dev.marmot.sqlite.schema.DatabaseSchema;
