@@ -134,7 +134,7 @@ CHECKS = (
           [Run(CAMPAIGNS, 600)]),
     Check("merging", "counters, foreign keys and Django through partitions",
           harness("merging.main"), [*CLUSTER, *TOOLCHAINS, SQLITE_HEADERS, IP],
-          [Run(CI, 115, "parents site bypass --seed 1"),
+          [Run(CI, 100, "parents site bypass --seed 1"),
            Run(CI, 30, "lag --rows 120000"), Run(CAMPAIGNS, 1200),
            Run(EXTENDED, 90, "large --transaction 21000"), Run(CAMPAIGNS, 2400, "lag"), Run(CAMPAIGNS, 2400, "large"),
            Run(CAMPAIGNS, 300, "search"), Run(CAMPAIGNS, 630, "hot --minutes 10"),

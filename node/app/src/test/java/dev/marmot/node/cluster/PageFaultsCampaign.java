@@ -252,6 +252,7 @@ class PageFaultsCampaign {
     page.shows(".notice", "cannot restore conflict 118: this node is a standby");
     page.picture("standby");
 
+    page.shows("#node-2 .actions", "Make primary");
     page.click("#node-2 .actions button");
     page.shows("dialog", "Make n2 the primary");
     call(ControlGrpc.getMovePrimaryMethod(), MovePrimaryRequest.newBuilder().setTo(2).build());

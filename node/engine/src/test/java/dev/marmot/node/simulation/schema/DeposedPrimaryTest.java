@@ -303,14 +303,14 @@ final class DeposedPrimaryTest {
       throws SQLException {
     start(false, Set.of());
     try (SqlFile standby = new SqlFile(directory.resolve("n1.db"))) {
-      standby.run("CREATE TABLE \"it's\"(name TEXT PRIMARY KEY, price REAL)");
-      standby.run("INSERT INTO \"it's\" VALUES(NULL, 1)");
+      standby.run("CREATE TABLE \"it's\"(rowid, _rowid_, oid, price REAL)");
+      standby.run("INSERT INTO \"it's\"(price) VALUES(1)");
       work(1, 2);
       elect(2, false);
       work(1, 2);
       List<String> writes =
           List.of(
-              "INSERT INTO \"it's\" VALUES(2, 2)",
+              "INSERT INTO \"it's\"(price) VALUES(2)",
               "UPDATE \"it's\" SET price = 3",
               "DELETE FROM \"it's\"");
 
