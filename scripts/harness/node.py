@@ -140,10 +140,10 @@ class Node(Program):
         """By log; 0 is the order log."""
         return {log.get("log", 0): log.get("leader", 0) for log in self.status()["logs"]}
 
-    def barrier(self, seconds):
+    def barrier(self, seconds, partial=False):
         """Asks for a barrier as `marmot barrier` does; whether it was passed."""
         try:
-            self.ask(f"/api/v1/barrier?timeout={seconds}s", seconds + 5, "POST")
+            self.ask(f"/api/v1/barrier?timeout={seconds}s{'&partial=true' * partial}", seconds + 5, "POST")
             return True
         except OSError:
             return False

@@ -10,7 +10,6 @@ from ..migrating.contents import quoted
 
 AWKWARD = """
 CREATE TABLE subscriber(email TEXT PRIMARY KEY, name);
-CREATE TABLE line(id INTEGER PRIMARY KEY, net REAL, gross AS (round(net * 1.19, 2)) STORED);
 CREATE TABLE message(id INTEGER PRIMARY KEY, body TEXT);
 CREATE VIRTUAL TABLE search USING fts5(body, content=message, content_rowid=id);
 CREATE TRIGGER fill AFTER INSERT ON message BEGIN INSERT INTO search(rowid, body) VALUES(new.id, new.body); END;
@@ -20,7 +19,7 @@ CREATE TABLE label(name TEXT COLLATE NOCASE, n INT, v UNIQUE, PRIMARY KEY(name, 
 CREATE TABLE journal(entry);
 """ + "".join(f"""
 INSERT INTO subscriber VALUES('s{n}', {n}); INSERT INTO message(body) VALUES('hello w{n}');
-INSERT INTO line(net) VALUES({n}.5); INSERT INTO account VALUES({n}, {n}, 'a{n}');
+INSERT INTO account VALUES({n}, {n}, 'a{n}');
 INSERT INTO purchase VALUES({n}, {n}, x'0{n}'); INSERT INTO label VALUES('l{n}', {n}, {n});
 INSERT INTO journal VALUES({n} % 3);""" for n in range(1, 10))
 
@@ -28,6 +27,10 @@ INSERT INTO journal VALUES({n} % 3);""" for n in range(1, 10))
 ONLY_INSERTED = "message"
 # SQLite versions round differently.
 UNREPLICATED = "line"
+# A new cluster would refuse it, so it comes later.
+LATER = """BEGIN IMMEDIATE;
+CREATE TABLE line(id INTEGER PRIMARY KEY, net REAL, gross AS (round(net * 1.19, 2)) STORED);
+INSERT INTO line(net) SELECT id + 0.5 FROM account; COMMIT"""
 
 
 def _other(value: object, chance: random.Random) -> object:

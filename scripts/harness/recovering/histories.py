@@ -48,9 +48,16 @@ class History(Cluster):
         for node in self.nodes[:1] if mode == "directory" else self.nodes:
             Path(node.db).parent.mkdir(exist_ok=True)
             shutil.copy(first, node.db)
+        self._is_awkward = first.stem == "awkward"
         self._tickers = [Program(f"the application of {node.name}", f"{node.home}/ticker.log") for node in self.nodes]
         for node in self.nodes if mode != "unsupervised" else ():
             node.options.append(f"--exec=exec {shlex.join(self._ticker(node))}")
+
+    def start(self, limit: int = 300) -> None:
+        super().start(limit)
+        if self._is_awkward:
+            for node in [self._writer()] if self._mode == "directory" else self.nodes:
+                node.create(changes.LATER)
 
     def programs(self) -> list[Program]:
         return [*self.nodes, *self._tickers]
@@ -68,7 +75,7 @@ class History(Cluster):
         return node
 
     def _settle(self) -> None:
-        wait(lambda: all(node.barrier(30) for node in self.nodes), "a barrier")
+        wait(lambda: all(node.barrier(30, partial=True) for node in self.nodes), "a barrier")
 
     def _read(self, node: Node) -> State:
         return State.read(Path(node.db), self._mode == "directory")

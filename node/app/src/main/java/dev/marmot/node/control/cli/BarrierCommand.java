@@ -19,13 +19,16 @@ final class BarrierCommand extends ReplyCommand {
       description = "Maximum wait, such as 500ms or 2m; default ${DEFAULT-VALUE}.")
   private String timeout = "";
 
+  @Option(names = "--partial", description = "Succeed although rows or tables do not replicate.")
+  private boolean partial;
+
   BarrierCommand(Environment environment) {
     super(environment);
   }
 
   @Override
   ExitCode run() {
-    BarrierReply reply = node().barrier(Numbers.duration("timeout", timeout));
+    BarrierReply reply = node().barrier(Numbers.duration("timeout", timeout), partial);
     tell(
         reply,
         "passed at position %d in %d ms".formatted(reply.getPosition(), reply.getTookMillis()));

@@ -3,6 +3,7 @@ package dev.marmot.node.control.cli;
 import dev.marmot.proto.v1.PositionReply;
 import dev.marmot.proto.v1.PositionRequest;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 /** {@code marmot position}. Confined to the main thread. */
 @Command(
@@ -11,6 +12,9 @@ import picocli.CommandLine.Command;
             + " committed to the order log. Pass the position to `marmot wait` on another node. Exits with 1 while a row or table of this node does not replicate.",
     mixinStandardHelpOptions = true)
 final class PositionCommand extends ReplyCommand {
+  @Option(names = "--partial", description = "Succeed although rows or tables do not replicate.")
+  private boolean partial;
+
   PositionCommand(Environment environment) {
     super(environment);
   }
@@ -18,7 +22,9 @@ final class PositionCommand extends ReplyCommand {
   @Override
   ExitCode run() {
     PositionReply reply =
-        node().change(stub -> stub.position(PositionRequest.getDefaultInstance()));
+        node()
+            .change(
+                stub -> stub.position(PositionRequest.newBuilder().setPartial(partial).build()));
     tell(reply, reply.getPosition());
     return ExitCode.OK;
   }

@@ -246,8 +246,9 @@ class RestoreCommandTest extends WithNodes {
         """
         CREATE TABLE tag(name TEXT PRIMARY KEY);
         CREATE TABLE price(id INTEGER PRIMARY KEY, net, gross AS (round(net*1.19,2)) STORED);""";
-    write("1", schema);
+    write("1", "CREATE TABLE tag(name TEXT PRIMARY KEY)");
     start(Map.of(), "1");
+    write("1", schema.lines().toList().getLast());
     write("backup", schema + "INSERT INTO tag VALUES(NULL); INSERT INTO price(net) VALUES(1)");
 
     for (String command : List.of("restore DIR/backup", "restore DIR/backup --yes")) {

@@ -152,7 +152,7 @@ class RestoreHistoriesTest extends WithNodes {
               .replaceAll(any -> "" + random.nextInt(10));
       write(file, "BEGIN IMMEDIATE;" + sql + "; COMMIT");
     }
-    succeed(1, "barrier");
+    succeed(1, "barrier --partial");
   }
 
   private String run(
@@ -162,8 +162,8 @@ class RestoreHistoriesTest extends WithNodes {
     assertThat(said).startsWith("0").doesNotContain("differs from the backup");
     assertThat(said.lines().filter(line -> line.contains("will still differ")))
         .allMatch(line -> line.contains("table customer"));
-    succeed(1, "barrier");
-    succeed(2, "barrier");
+    succeed(1, "barrier --partial");
+    succeed(2, "barrier --partial");
     for (String file : files) {
       assertThat(read(file, features))
           .as("%s after %s on %d: %s", file, command, node, said)
