@@ -51,6 +51,11 @@ public record Deferrals(RowContext in) {
     return in.kept().parked().any();
   }
 
+  /** False if no ordered row has left a deferred key for another one; quick. */
+  public boolean mayHaveMoves() {
+    return in.kept().hidden().mayHaveMoves();
+  }
+
   public long count() {
     return in.open().get("read deferred rows", in.kept().parked()::countDeferred);
   }

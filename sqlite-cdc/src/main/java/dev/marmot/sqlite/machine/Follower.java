@@ -225,7 +225,9 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
 
   private boolean mayHaveOtherKey(RowImage row) {
     return !row.edit().newKey().isEmpty()
-        || (row.edit().replaces() && tx.row(row).pending().isPresent());
+        || (row.edit().replaces()
+            && target().deferrals().mayHaveMoves()
+            && tx.row(row).pending().isPresent());
   }
 
   /** Leaves the row to the next {@link #retry}, unless a pending row has to take it in. */

@@ -24,6 +24,7 @@ public final class HiddenRows implements AutoCloseable {
   private final Query remove;
 
   private boolean any;
+  private boolean moves;
 
   HiddenRows(Connection connection) throws SQLException {
     one = select(connection);
@@ -37,8 +38,19 @@ public final class HiddenRows implements AutoCloseable {
     return any;
   }
 
+  /** False if no image names a new key of its row. */
+  public boolean mayHaveMoves() {
+    return moves;
+  }
+
   void begin(boolean found) {
+    moves = found && (moves || !any); // nothing is known of images that were not added here
     any = found;
+  }
+
+  private void note(RowImage image) {
+    any = true;
+    moves |= !image.edit().newKey().isEmpty();
   }
 
   public Optional<RowImage> get(RowKey key) throws SQLException {
@@ -58,7 +70,7 @@ public final class HiddenRows implements AutoCloseable {
 
   /** Keeps an image with those values; both have the same columns. */
   public void addSeen(RowKey key, RowImage image, RowImage seen) throws SQLException {
-    any = true;
+    note(image);
     Images.bind(add, key).bind(3, Images.bytes(List.of(image, seen))).updateOnce();
   }
 
@@ -85,7 +97,7 @@ public final class HiddenRows implements AutoCloseable {
 
   /** Keeps what the order log put under the key; replaces what it had there. */
   public void add(RowKey key, RowImage image) throws SQLException {
-    any = true;
+    note(image);
     Images.bind(add, key).bind(3, Images.bytes(image)).updateOnce();
   }
 
