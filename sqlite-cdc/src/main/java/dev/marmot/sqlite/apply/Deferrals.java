@@ -56,6 +56,13 @@ public record Deferrals(RowContext in) {
     return in.kept().hidden().mayHaveMoves();
   }
 
+  /** The shadowed rows that name a new key. */
+  public List<RowImage> moves() {
+    List<RowImage> moves = in.side().merging().scratch().list();
+    in.open().run("read shadowed rows", () -> in.kept().hidden().forEachMove(moves::add));
+    return moves;
+  }
+
   public long count() {
     return in.open().get("read deferred rows", in.kept().parked()::countDeferred);
   }

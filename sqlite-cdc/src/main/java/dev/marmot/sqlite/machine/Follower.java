@@ -123,10 +123,9 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
         .filter(it -> it.edit().replaces())
         .forEach(it -> now.put(it.keyHash(), it));
     decision.derived().forEach(it -> now.put(it.keyHash(), it));
-    for (RowImage left : deferred()) {
+    for (RowImage left : deferred(target().deferrals().moves())) {
       Edit edit = left.edit();
-      RowImage next =
-          edit.newKey().isEmpty() ? null : now.get(tx.under(left, edit.newKey()).keyHash());
+      RowImage next = now.get(tx.under(left, edit.newKey()).keyHash());
       if (next != null && !next.edit().newKey().isEmpty()) {
         ReplicaRow row =
             tx.row(
@@ -211,15 +210,20 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
   private void writeArrived(List<RowImage> ordered, long position) {
     Deferrals deferrals = target().deferrals();
     Predicate<RowImage> isDeferred = it -> deferrals.contains(tx.row(it));
-    boolean meetsDeferred = deferrals.mayExist() && ordered.stream().anyMatch(isDeferred);
-    if (meetsDeferred
-        && deferrals.count() > target().bound(FEW_DEFERRED)
-        && ordered.stream().noneMatch(this::mayHaveOtherKey)) {
+    if (!deferrals.mayExist() || ordered.stream().noneMatch(isDeferred)) {
+      write(List.of(), ordered, position);
+    } else if (deferrals.count() <= target().bound(FEW_DEFERRED)) {
+      write(deferred(), ordered, position);
+    } else if (ordered.stream().anyMatch(this::mayHaveOtherKey)) {
+      Stream<RowImage> bothKeys =
+          Stream.concat(deferrals.moves().stream(), ordered.stream())
+              .filter(it -> !it.edit().newKey().isEmpty())
+              .flatMap(it -> Stream.of(it, tx.under(it, it.edit().newKey())));
+      write(deferred(scratch().list(bothKeys)), ordered, position);
+    } else {
       Stream<RowImage> due =
           ordered.stream().filter(it -> !(isDeferred.test(it) && keepDeferred(tx.row(it))));
       write(List.of(), scratch().list(due), position);
-    } else {
-      write(meetsDeferred ? deferred() : List.of(), ordered, position);
     }
   }
 
@@ -426,8 +430,18 @@ record Follower(ApplyTransaction tx, WriterWindow window, int self) {
   }
 
   private List<RowImage> deferred() {
+    return ordered(target().deferrals().keys());
+  }
+
+  /** The ordered rows under those of the keys that are deferred. */
+  private List<RowImage> deferred(List<RowImage> keys) {
+    return ordered(
+        scratch().list(keys.stream().filter(it -> target().deferrals().contains(tx.row(it)))));
+  }
+
+  private List<RowImage> ordered(List<RowImage> deferredKeys) {
     List<RowImage> ordered = scratch().rows();
-    for (RowImage key : target().deferrals().keys()) {
+    for (RowImage key : deferredKeys) {
       ReplicaRow row = tx.row(key);
       row.unhold(); // a new constraint may have refused the former version
       row.hidden().ifPresentOrElse(ordered::add, () -> target().deferrals().remove(row));

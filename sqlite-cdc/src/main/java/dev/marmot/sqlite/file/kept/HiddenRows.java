@@ -89,6 +89,18 @@ public final class HiddenRows implements AutoCloseable {
     }
   }
 
+  /** Visits the images that name a new key of their row. */
+  public void forEachMove(SqlConsumer<RowImage> visitor) throws SQLException {
+    if (moves) {
+      forEach(
+          image -> {
+            if (!image.edit().newKey().isEmpty()) {
+              visitor.accept(image);
+            }
+          });
+    }
+  }
+
   private static List<RowImage> images(Query query) throws SQLException {
     List<RowImage> images = new ArrayList<>();
     query.forEach(row -> images.add(Images.of(row.bytes(0))));

@@ -2,6 +2,7 @@ package dev.marmot.node.simulation.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.marmot.sqlite.file.db.StatementCount;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
@@ -64,6 +65,42 @@ final class BacklogTest {
 
       assertThat(Shop.read(cluster.file(1), "SELECT id>%s FROM job".formatted(largest)))
           .containsExactly(List.of("1"));
+    }
+  }
+
+  /** Node 1 can take none of node 2's rows, since its own have their names and are not sent yet. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "REPLACE INTO job(name, payload) VALUES('report', random())",
+        "UPDATE job SET id=id+1 WHERE name='report'"
+      })
+  void rowThatTwoNodesKeepWriting_costsLittleBesideManyDeferredRows(String hot)
+      throws SQLException {
+    int rounds = 50;
+    try (MergingCluster cluster = cluster("id INTEGER PRIMARY KEY AUTOINCREMENT, name UNIQUE")) {
+      Shop.execute(cluster.file(1), "INSERT INTO job(id, name) VALUES(-1000, 'report')");
+      cluster.rest();
+      for (int id = 1; id <= 2; id++) {
+        Shop.execute(
+            cluster.file(id), SERIES + "INSERT INTO job(name, payload) SELECT i, random() FROM n");
+      }
+      cluster.order(2);
+      cluster.node(1).catchUp();
+      long statements = 0;
+      for (int round = 0; round < rounds; round++) {
+        Shop.execute(cluster.file(1), hot);
+        Shop.execute(cluster.file(2), hot);
+        cluster.order(2);
+        cluster.node(2).catchUp();
+        long before = StatementCount.ofThisThread();
+        cluster.node(1).catchUp();
+        statements += StatementCount.ofThisThread() - before;
+      }
+
+      assertThat(statements / rounds).isLessThan(ROWS / 2);
+      cluster.rest();
+      assertThat(cluster.converged(List.of("job"))).hasSize(ROWS + 1);
     }
   }
 
