@@ -186,8 +186,10 @@ class History(Cluster):
         else:
             bad.unlink()
             with contextlib.closing(contents.connect(str(bad))) as db:
-                db.executescript("CREATE TABLE scan(id INTEGER PRIMARY KEY, image);"
-                                 " INSERT INTO scan VALUES(1, randomblob(9000000))")
+                db.executescript("CREATE TABLE scan(id INTEGER PRIMARY KEY, image); INSERT INTO scan VALUES(1, 1)")
+            with bad.open("r+b") as damaged:
+                damaged.seek(4096)
+                damaged.write(bytes(4096))
         node = self._any()
         before, runs = self._read(node), self._runs()
         typed = self._start(node, [str(bad)])

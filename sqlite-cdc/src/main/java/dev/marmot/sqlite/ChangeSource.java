@@ -40,10 +40,14 @@ public interface ChangeSource {
 
   /**
    * Reads what changed after {@code afterSeq} in one read transaction. Empty when nothing did. Rows
-   * that cannot travel (NULL in a key, more bytes than are sent) are held here and reported by
-   * {@code ReplicaStore.warnings}.
+   * with NULL in their key cannot travel, and are reported by {@code ReplicaStore.warnings}.
    */
   Optional<CapturedChanges> capture(long afterSeq, CaptureLimits limits);
+
+  /** Whether an update of a table can bring back a row that other nodes no longer have. */
+  default boolean revives(String table) {
+    return false;
+  }
 
   /** Makes everything that is committed in the file survive a power loss (fsync of the WAL). */
   void sync();

@@ -103,8 +103,7 @@ public record ProtocolRules(
     OWN_FLOOR_HOLDS_BACK,
     /** The records up to where the pending rows have come back belong to the snapshot. */
     DONOR_SENDS_THE_TAIL,
-    /** A donor that nobody can stand in for says that nothing is under rows that it cannot send. */
-    WITHDRAW_LARGE_ROWS,
+
     /** An install takes over what is applied of each origin, the epochs, and the writers. */
     INSTALL_WITH_BOOKKEEPING,
     /** An install deletes the change log rows that the snapshot covers. */

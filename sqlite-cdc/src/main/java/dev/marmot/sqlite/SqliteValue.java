@@ -3,7 +3,13 @@ package dev.marmot.sqlite;
 import java.util.Arrays;
 
 /** A SQLite value with its storage class (sqlite.org/datatype3.html), bit for bit. Immutable. */
-public sealed interface SqliteValue {
+public sealed interface SqliteValue
+    permits SqliteValue.Null,
+        SqliteValue.Int,
+        SqliteValue.Real,
+        SqliteValue.Text,
+        SqliteValue.Blob,
+        LargeValue {
   /** The NULL value. */
   enum Null implements SqliteValue {
     NULL
@@ -45,12 +51,14 @@ public sealed interface SqliteValue {
   record Text(byte[] bytes) implements SqliteValue {
     @Override
     public boolean equals(Object other) {
-      return other instanceof Text text && Arrays.equals(text.bytes, bytes);
+      return other instanceof Text text
+          ? Arrays.equals(text.bytes, bytes)
+          : other instanceof LargeValue && other.equals(this);
     }
 
     @Override
     public int hashCode() {
-      return Arrays.hashCode(bytes);
+      return LargeValue.hashCodeOf(bytes);
     }
   }
 
@@ -58,12 +66,14 @@ public sealed interface SqliteValue {
   record Blob(byte[] bytes) implements SqliteValue {
     @Override
     public boolean equals(Object other) {
-      return other instanceof Blob blob && Arrays.equals(blob.bytes, bytes);
+      return other instanceof Blob blob
+          ? Arrays.equals(blob.bytes, bytes)
+          : other instanceof LargeValue && other.equals(this);
     }
 
     @Override
     public int hashCode() {
-      return Arrays.hashCode(bytes) + 1;
+      return LargeValue.hashCodeOf(bytes);
     }
   }
 }

@@ -38,20 +38,8 @@ public interface StateMachine {
   /** Tries rejected rows again, in one transaction; empty if that is not due. */
   Optional<Applied> retryHeld(Observer observer);
 
-  /**
-   * Copies the state without its pending rows. Takes as long as that takes. Any thread.
-   *
-   * @param backup whether oversized rows stay in the copy
-   */
-  Copy snapshot(boolean backup);
-
-  /** The key hashes of the rows that are too large to be sent. Thread-safe. */
-  Set<Long> oversizedKeys();
-
-  /**
-   * Has the next change sets say that those rows are gone, although they stay here. Thread-safe.
-   */
-  void withdraw(Set<Long> keyHashes);
+  /** Copies the state without its pending rows. Takes as long as that takes. Any thread. */
+  Copy snapshot();
 
   /**
    * Takes over a snapshot. Pending rows stay, unless the snapshot covers their change sets.

@@ -129,7 +129,7 @@ final class Assembly {
         parts.add(new ConflictSharing(self, store, late.raft(), late.peers()));
     retain(store, directory, sharing);
     Replicator replicator = new ProtocolSettings(config, prepared).replicator();
-    SnapshotDonor donor = parts.add(donor(replicator, store));
+    SnapshotDonor donor = parts.add(donor(replicator));
     VerifyReadings readings = parts.add(readings(store, replicator, directory));
     replicator.onOlderCopy(failed::accept);
     FirstRows rows = parts.add(new FirstRows(config, directory, store, replicator));
@@ -335,9 +335,8 @@ final class Assembly {
             config.database()));
   }
 
-  private SnapshotDonor donor(Replicator replicator, SqliteReplicaStore store) {
-    return new SnapshotDonor(
-        self.value(), replicator::donate, store::heldBackRows, () -> replicator.state().position());
+  private SnapshotDonor donor(Replicator replicator) {
+    return new SnapshotDonor(self.value(), replicator::donate, () -> replicator.state().position());
   }
 
   private VerifyReadings readings(

@@ -305,10 +305,7 @@ public final class ApplyTransaction implements AutoCloseable {
     open.run("log a conflict", () -> side.kept().conflicts().raiseWinner(conflict));
   }
 
-  /**
-   * No key is pending any more whose newest change log row is not behind this one, unless its row
-   * is too large to be sent.
-   */
+  /** No key is pending any more whose newest change log row is not behind this one. */
   public void settleUpTo(long maxSeq) {
     open.run("settle keys", () -> side.pending().settleUpTo(maxSeq));
   }

@@ -6,7 +6,6 @@ import dev.marmot.sqlite.file.db.SqliteReplicationException;
 import dev.marmot.sqlite.file.ddl.IdentifiedTables;
 import dev.marmot.sqlite.file.ddl.state.SchemaMemory;
 import dev.marmot.sqlite.file.table.RowReader;
-import dev.marmot.sqlite.file.table.RowReader.StoredRow;
 import dev.marmot.sqlite.file.table.TableSet;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.NameIds;
@@ -33,11 +32,11 @@ final class DonorRows implements AutoCloseable {
         new TableSet<>(
             snapshot,
             schema,
-            (on, table, encoding) -> new RowReader(on, table, options.maxRowBytes()));
+            (on, table, encoding) -> new RowReader(on, table, options.largeValues()));
     this.tx = tx;
   }
 
-  /** Empty if the snapshot has no such row, or one that is too large to be read. */
+  /** Empty if the snapshot has no such row. */
   Optional<RowImage> find(ReplicaRow row) {
     RowImage wanted = row.image();
     TableSchema table = tables.get(NameIds.table(wanted.shape()));
@@ -47,7 +46,6 @@ final class DonorRows implements AutoCloseable {
     try {
       return Optional.ofNullable(
               Objects.requireNonNull(readers.named(table.name())).find(wanted.key()))
-          .filter(StoredRow::whole)
           .map(found -> tx.row(found.image(table.shape(), wanted.keyHash())).image());
     } catch (SQLException e) {
       throw SqliteReplicationException.cannot("read a row of the snapshot", e);

@@ -10,7 +10,6 @@ public interface FormerRowWatcher {
    * Called before each change of a key.
    *
    * @param row the rejected row if there is one, else the stored row or a tombstone
-   * @param whole false if it is too large to be read
    */
-  void replacing(RowImage row, boolean whole) throws SQLException;
+  void replacing(RowImage row) throws SQLException;
 }

@@ -662,7 +662,7 @@ public final class MergeTarget {
     return in.side().again().hasPending() || !in.side().pending().areNone();
   }
 
-  /** The same without oversized rows, which no change set is going to settle. */
+  /** The same for the keys of change sets that are still to come. */
   public boolean hasBacklog() {
     return hasPendingKeys() && covered < in.side().newest();
   }

@@ -61,7 +61,7 @@ final class NeighbourRows {
   private static boolean isPlain(TableRow row) {
     return row.table().together() > 1
         && row.image().rowid().isPresent()
-        && Slicer.rawBytes(row.image()) <= MOST_ROW_BYTES;
+        && Slicer.allBytes(row.image()) <= MOST_ROW_BYTES;
   }
 
   private static long key(TableRow row) {

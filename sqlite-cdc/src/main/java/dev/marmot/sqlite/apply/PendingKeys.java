@@ -33,17 +33,16 @@ public final class PendingKeys implements AutoCloseable {
   private final Query select;
   private final Query settle;
   private final Query any;
-  private final Query anyHeldBack;
-  private final Query isHeldBack;
+
   private final Query clear;
   private final Query all;
   private final Query ofTable;
   private final Query settleUpTo;
-  private final Query forget;
+
   private final Query move;
   private final int recentBytes;
   private RecentKeys recent = new RecentKeys();
-  private boolean heldBack;
+
   private long read;
   private long committedRead;
 
@@ -59,22 +58,16 @@ public final class PendingKeys implements AutoCloseable {
     select = new Query(connection, "SELECT seq FROM temp.__marmot_pending WHERE tbl=?1 AND k=?2");
     settle = new Query(connection, "DELETE FROM temp.__marmot_pending WHERE tbl=?1 AND k=?2");
     any = new Query(connection, "SELECT EXISTS(SELECT 1 FROM temp.__marmot_pending)");
-    anyHeldBack = new Query(connection, "SELECT EXISTS(SELECT 1 FROM main.__marmot_held_back)");
-    isHeldBack = new Query(connection, "SELECT 1 FROM main.__marmot_held_back WHERE seq=?1");
+
     clear = new Query(connection, "DELETE FROM temp.__marmot_pending");
-    forget = new Query(connection, "DELETE FROM main.__marmot_held_back WHERE tbl=?1 AND k=?2");
+
     move =
         new Query(
             connection, "UPDATE OR REPLACE temp.__marmot_pending SET k=?3 WHERE tbl=?1 AND k=?2");
     all = new Query(connection, "SELECT tbl,k,seq FROM temp.__marmot_pending ORDER BY tbl,k");
     ofTable =
         new Query(connection, "SELECT seq FROM temp.__marmot_pending WHERE tbl=?1 ORDER BY k");
-    // A row that is too large to be sent is in no change set, whatever change sets cover.
-    settleUpTo =
-        new Query(
-            connection,
-            "DELETE FROM temp.__marmot_pending WHERE seq<=?1"
-                + " AND seq NOT IN (SELECT seq FROM main.__marmot_held_back)");
+    settleUpTo = new Query(connection, "DELETE FROM temp.__marmot_pending WHERE seq<=?1");
   }
 
   static PendingKeys open(Connection connection, StoreOptions options) throws SQLException {
@@ -112,14 +105,6 @@ public final class PendingKeys implements AutoCloseable {
   private record Unread(
       ChangeLog log, TableSet<TableWriter> tables, long applied, long newest, MergeState merging) {}
 
-  /**
-   * Whether the tail need not be read at once: rows that are too large stay pending, whatever is
-   * settled, and must be known.
-   */
-  boolean mayReadLater() throws SQLException {
-    return anyHeldBack.number(0) == 0;
-  }
-
   /** Adds the tail of the log if somebody asks for a key in this transaction. */
   void readLater(
       ChangeLog log, TableSet<TableWriter> tables, long applied, long newest, MergeState merging) {
@@ -143,13 +128,7 @@ public final class PendingKeys implements AutoCloseable {
       throws SQLException {
     unread = null;
     lookAtTable();
-    if (read == 0) {
-      log.heldBack(
-          (seq, id, row) -> {
-            heldBack = true;
-            return add(log, tables, seq, id, row);
-          });
-    }
+
     log.tail(
         readUpTo(applied),
         (seq, id, row) -> {
@@ -225,10 +204,6 @@ public final class PendingKeys implements AutoCloseable {
     return newestSeq(-table, key).orElse(0);
   }
 
-  boolean isHeldBack(long seq) throws SQLException {
-    return isHeldBack.bind(1, seq).number(0) != 0;
-  }
-
   /**
    * @param table negative for the entry that {@link #writtenBeforeResend} reads
    */
@@ -270,9 +245,6 @@ public final class PendingKeys implements AutoCloseable {
     } else {
       settle.bind(1, table).bind(2, key).update();
     }
-    if (heldBack) { // in a copy nobody captures, and finds out that the row is not too large now
-      forget.bind(1, table).bind(2, key).update();
-    }
   }
 
   /** What is pending under one key is so under another one, of which nothing was. */
@@ -286,9 +258,7 @@ public final class PendingKeys implements AutoCloseable {
 
   /** Settles all keys whose newest log row is not behind this one. */
   public void settleUpTo(long seq) throws SQLException {
-    if (!recent.isEmpty() && anyHeldBack.number(0) != 0) {
-      spill();
-    }
+
     if (empty) {
       recent.removeUpTo(seq);
     } else {
@@ -346,19 +316,7 @@ public final class PendingKeys implements AutoCloseable {
   @Override
   public void close() throws SQLException {
     for (Query query :
-        List.of(
-            insert,
-            select,
-            settle,
-            forget,
-            move,
-            any,
-            anyHeldBack,
-            isHeldBack,
-            clear,
-            all,
-            ofTable,
-            settleUpTo)) {
+        List.of(insert, select, settle, move, any, clear, all, ofTable, settleUpTo)) {
       query.close();
     }
   }

@@ -178,7 +178,6 @@ public final class PendingReferences {
     byte[] old = table.rowKey(from).canonical();
     byte[] now = table.rowKey(to).canonical();
     side.pending().move(table.schema().id(), old, now);
-    ChangeLog.moveHeldBack(side.connection(), table.schema().id(), old, now);
   }
 
   private boolean isConcerned(TableSchema table) {

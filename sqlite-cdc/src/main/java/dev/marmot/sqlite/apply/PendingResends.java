@@ -23,8 +23,7 @@ public record PendingResends(WriteSide side, long applied) {
         && side.changeLog().causeAt(newest).resent()
         && side.pending().writtenBeforeResend(table.id(), key.canonical())
             <= Math.max(applied, covered)
-        && !side.kept().skipped().contains(key)
-        && !side.pending().isHeldBack(newest);
+        && !side.kept().skipped().contains(key);
   }
 
   /** Takes the key out of the change log if it {@link #isOnlyResent}; returns whether it did. */

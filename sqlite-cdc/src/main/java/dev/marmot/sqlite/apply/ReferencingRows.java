@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
  */
 record ReferencingRows(RowContext in) {
   /**
-   * Each row once, unless it is too large to be read.
+   * Each row once.
    *
    * @param keys by the name of their table, in lower case (ASCII)
    */
@@ -38,7 +38,7 @@ record ReferencingRows(RowContext in) {
       for (List<SqliteValue> key : rows) {
         TableWriter table = Objects.requireNonNull(in.side().tables().named(child.name()));
         StoredRow stored = table.find(key);
-        if (stored != null && stored.whole()) {
+        if (stored != null) {
           long hash = table.keys().keyHash(table.rowKey(stored.key()).canonical());
           found.add(TableRow.of(in, table, table.image(stored, hash)));
         }

@@ -5,6 +5,7 @@ import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.table.RowReader;
 import dev.marmot.sqlite.file.table.RowReader.StoredRow;
+import dev.marmot.sqlite.file.values.LargeValues;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.SQLException;
 import java.util.LinkedHashMap;
@@ -29,16 +30,16 @@ record RefusedBySchema(ApplyTransaction tx, WriteSide side, MigrationState migra
     for (TableSchema schema : side.tables().schema().tables().values()) {
       if (checked.contains(schema.identity())) {
         TableWriter table = Objects.requireNonNull(side.tables().named(schema.name()));
-        try (RowReader reader = new RowReader(side.connection(), schema, side.maxRowBytes());
+        try (RowReader reader = new RowReader(side.connection(), schema, LargeValues.COMPARED);
             Query all = new Query(side.connection(), reader.selectAll())) {
           all.forEach(
               next -> {
                 StoredRow stored = reader.read(next);
-                if (stored.whole() && !stored.key().contains(SqliteValue.Null.NULL)) {
-                  RowImage row =
-                      table.image(stored, table.keys().keyHash(table.keys().encode(stored.key())));
-                  if (unseen.test(row.keyHash()) && target.violatesCheck(tx.row(row))) {
-                    found.put(row.keyHash(), row);
+                if (!stored.key().contains(SqliteValue.Null.NULL)) {
+                  long hash = table.keys().keyHash(table.keys().encode(stored.key()));
+                  ReplicaRow row = unseen.test(hash) ? tx.row(table.image(stored, hash)) : null;
+                  if (row != null && row.findsValues() && target.violatesCheck(row)) {
+                    found.put(hash, table.image(stored, hash));
                   }
                 }
               });

@@ -129,6 +129,14 @@ public abstract sealed class ReplicaRow permits TableRow, RowWithoutTable {
   public abstract Optional<RowImage> stored();
 
   /**
+   * Takes the bytes of the large values that the image has left unchanged from the row that is
+   * here; false if some are still missing.
+   */
+  public boolean findsValues() {
+    return false;
+  }
+
+  /**
    * Makes room inside a change set (docs/internals/sqlite.md#unique-values-that-change-hands):
    * removes what is stored if its unique columns are going to change, and remembers its rowid for
    * the {@link #write} that follows.

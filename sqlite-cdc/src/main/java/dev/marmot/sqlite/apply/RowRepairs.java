@@ -65,16 +65,11 @@ record RowRepairs(RowContext in, TableRow row, List<SqliteValue> key) {
     return inherited ? Optional.of(row) : Optional.empty();
   }
 
-  /** The stored row, unless it is too large to be read. */
-  private Optional<RowImage> local() {
-    return row.stored().filter(local -> local.values().size() == table().columns().size());
-  }
-
   void backfill() {
     Optional<MigrationState> migration =
         in.side().migration().filter(state -> keeps(SchemaRule.BACKFILLS_SURVIVE));
     migration
-        .flatMap(state -> local().flatMap(local -> state.backfill().into(local, row.image())))
+        .flatMap(state -> row.stored().flatMap(local -> state.backfill().into(local, row.image())))
         .ifPresent(
             filled -> {
               if (TableRow.of(in, row.table(), filled).write() instanceof WriteResult.Stored) {
@@ -99,7 +94,7 @@ record RowRepairs(RowContext in, TableRow row, List<SqliteValue> key) {
     }
     in.side().migration().ifPresent(this::overrideViolating);
     RowImage image = row.image();
-    RowImage completed = local().map(local -> fit.completed(image, local)).orElse(image);
+    RowImage completed = row.stored().map(local -> fit.completed(image, local)).orElse(image);
     if (!completed.equals(image)) {
       resend();
     }

@@ -8,6 +8,7 @@ import dev.marmot.sqlite.WriteResult;
 import dev.marmot.sqlite.file.db.SqliteReplicationException;
 import dev.marmot.sqlite.file.ddl.ImageFit;
 import dev.marmot.sqlite.file.table.RowReader.StoredRow;
+import dev.marmot.sqlite.file.values.ValueBytes;
 import dev.marmot.sqlite.schema.TableSchema.KeyKind;
 import java.sql.SQLException;
 import java.util.LinkedHashMap;
@@ -132,9 +133,25 @@ final class TableRow extends ReplicaRow {
   }
 
   @Override
+  public boolean findsValues() {
+    if (ValueBytes.exist(image())) {
+      return true;
+    }
+    var unused = find(); // reading a value keeps its bytes
+    held()
+        .ifPresent(
+            rejected ->
+                in.side()
+                    .options()
+                    .valueFiles()
+                    .ifPresent(it -> it.addFrom(rejected.image(), image())));
+    return ValueBytes.exist(image());
+  }
+
+  @Override
   public void vacate() {
     StoredRow row = find();
-    if (row != null && in.vacated().hasRoom(row) && table.unique().change(image(), row)) {
+    if (row != null && in.vacated().hasRoom() && table.unique().change(image(), row)) {
       remove();
       in.vacated().add(key(), row);
     }
@@ -165,7 +182,6 @@ final class TableRow extends ReplicaRow {
     Optional<StoredRow> known = in.read().get(key());
     return known != null
         && known.isPresent()
-        && known.get().whole()
         && !image().tombstone()
         && !table.unique().change(image(), known.get());
   }
@@ -192,6 +208,10 @@ final class TableRow extends ReplicaRow {
       return WriteResult.Stored.STORED;
     }
     open.check("write a row");
+    if (!findsValues() && in.side().sends()) { // a mirror fails instead, and is replaced
+      return new WriteResult.Refused(
+          "this node lacks a large value of the row; run `marmot verify --repair`");
+    }
     keepFormer();
     StoredRow vacated = in.vacated().remove(key());
     StoredRow before = before(vacated);
@@ -382,7 +402,7 @@ final class TableRow extends ReplicaRow {
                   ? table.tombstone(values, image().keyHash())
                   : table.image(row, image().keyHash());
       try {
-        watcher.replacing(ordered, row == null || row.whole());
+        watcher.replacing(ordered);
       } catch (SQLException e) {
         throw open.failed(SqliteReplicationException.cannot("keep a former row", e));
       }

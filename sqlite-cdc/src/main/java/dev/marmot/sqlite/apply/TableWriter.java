@@ -14,6 +14,7 @@ import dev.marmot.sqlite.file.document.DocumentHashes;
 import dev.marmot.sqlite.file.table.RowReader;
 import dev.marmot.sqlite.file.table.RowReader.StoredRow;
 import dev.marmot.sqlite.file.table.ShapeMapping;
+import dev.marmot.sqlite.file.values.LargeValues;
 import dev.marmot.sqlite.schema.CanonicalKey;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
@@ -47,6 +48,7 @@ public final class TableWriter implements AutoCloseable {
   private final TableShape shape;
   private final CanonicalKey keys;
   private final RowReader reader;
+  private final LargeValues large;
   private final PerShape<ShapeMapping> mappings;
   private final PerShape<Upsert> upserts = new PerShape<>(Upsert::new);
   private final UniqueColumns unique;
@@ -72,14 +74,13 @@ public final class TableWriter implements AutoCloseable {
   private Supplier<Optional<LaterWrites>> later = Optional::empty;
 
   /**
-   * @param mostBytes stored rows with more bytes are not read
    * @param triggers those of the application
    */
   public TableWriter(
       Connection connection,
       TableSchema schema,
       String encoding,
-      long mostBytes,
+      LargeValues large,
       TriggerSuspension triggers)
       throws SQLException {
     this.connection = connection;
@@ -87,7 +88,8 @@ public final class TableWriter implements AutoCloseable {
     this.encoding = encoding;
     this.shape = schema.shape();
     this.keys = new CanonicalKey(schema, encoding);
-    this.reader = new RowReader(connection, schema, mostBytes);
+    this.reader = new RowReader(connection, schema, large);
+    this.large = large;
     this.mappings = new PerShape<>(image -> ShapeMapping.of(image, schema.shape()));
     this.unique = new UniqueColumns(connection, schema, reader, mappings);
     this.references = new ReferenceColumns(connection, schema);
@@ -150,6 +152,10 @@ public final class TableWriter implements AutoCloseable {
   /** Whether triggers that run here read other tables, which are to be written first. */
   boolean isWrittenLast() {
     return writtenLast;
+  }
+
+  public LargeValues largeValues() {
+    return large;
   }
 
   public CanonicalKey keys() {
@@ -224,7 +230,7 @@ public final class TableWriter implements AutoCloseable {
   /** Gives a row another key, under which nothing is stored. */
   public void move(List<SqliteValue> from, List<SqliteValue> to) throws SQLException {
     StoredRow row = reindexes ? find(from) : null;
-    if (row != null && row.whole()) {
+    if (row != null) {
       delete(from);
       var unused = update(insertWithRowid, full(to, row.values(), row.rowid()));
     } else {
@@ -243,7 +249,7 @@ public final class TableWriter implements AutoCloseable {
    */
   void refer(List<SqliteValue> key, List<SqliteValue> held) throws SQLException {
     StoredRow row = reindexes ? find(key) : null;
-    if (row != null && row.whole()) {
+    if (row != null) {
       delete(key);
       List<SqliteValue> values = new ArrayList<>(row.values());
       for (int i = 0; i < held.size(); i++) {
@@ -284,10 +290,8 @@ public final class TableWriter implements AutoCloseable {
     if (before == null && replaces) {
       List<SqliteValue> key = mapping.key(image).orElseThrow();
       before = find(key);
-      if (before != null && before.whole()) {
+      if (before != null) {
         delete(key);
-      } else {
-        before = null; // too large to be put back, so it is changed in its place
       }
     }
     Optional<String> refusal =
@@ -320,7 +324,7 @@ public final class TableWriter implements AutoCloseable {
 
   private void relocate(List<SqliteValue> key, long from, long to) throws SQLException {
     StoredRow row = reindexes ? find(key) : null;
-    if (row != null && row.whole()) {
+    if (row != null) {
       delete(key);
       var unused = update(insertWithRowid, full(row.key(), row.values(), to));
     } else {

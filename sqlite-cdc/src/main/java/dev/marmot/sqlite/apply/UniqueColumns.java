@@ -7,6 +7,7 @@ import dev.marmot.sqlite.file.table.Affinity;
 import dev.marmot.sqlite.file.table.RowReader;
 import dev.marmot.sqlite.file.table.RowReader.StoredRow;
 import dev.marmot.sqlite.file.table.ShapeMapping;
+import dev.marmot.sqlite.file.values.LargeValues;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.schema.TableSchema.KeyColumn;
@@ -56,11 +57,7 @@ public final class UniqueColumns implements AutoCloseable {
         .toArray();
   }
 
-  /**
-   * Whether an image differs from the stored row in columns on which an index depends.
-   *
-   * @param row a whole one
-   */
+  /** Whether an image differs from the stored row in columns on which an index depends. */
   boolean change(RowImage image, StoredRow row) {
     ShapeMapping mapping = mappings.of(image.shape());
     for (int column : columns) {
@@ -115,7 +112,7 @@ public final class UniqueColumns implements AutoCloseable {
       }
       if (value == null) {
         stored = stored == null && key.isPresent() ? reader.find(key.get()) : stored;
-        if (stored == null || !stored.whole() || place.column() < 0) {
+        if (stored == null || place.column() < 0) {
           return Optional.empty();
         }
         value = stored.values().get(place.column());
@@ -135,7 +132,7 @@ public final class UniqueColumns implements AutoCloseable {
   /** The stored rows that have a UNIQUE value of an image, on any connection. */
   public static List<StoredRow> collidersIn(
       Connection connection, TableSchema table, RowImage image) throws SQLException {
-    try (RowReader reader = new RowReader(connection, table, Long.MAX_VALUE);
+    try (RowReader reader = new RowReader(connection, table, LargeValues.COMPARED);
         UniqueColumns unique =
             new UniqueColumns(
                 connection,

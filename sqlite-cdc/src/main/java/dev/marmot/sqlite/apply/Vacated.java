@@ -8,9 +8,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rows that made room for others of their change set, kept to be put back if need be. One that is
- * too large, or one too many, stays where it is: at worst it collides with a row of its own change
- * set, and is displaced. Confined to the applier thread.
+ * Rows that made room for others of their change set, kept to be put back if need be. One too many
+ * stays where it is: at worst it collides with a row of its own change set, and is displaced.
+ * Confined to the applier thread.
  */
 final class Vacated {
   private static final long MOST_BYTES = 8 << 20;
@@ -18,9 +18,8 @@ final class Vacated {
   private final Map<RowKey, StoredRow> rows = new HashMap<>();
   private long bytes;
 
-  /** Whether a row can be kept. */
-  boolean hasRoom(StoredRow row) {
-    return row.whole() && bytes < MOST_BYTES;
+  boolean hasRoom() {
+    return bytes < MOST_BYTES;
   }
 
   void add(RowKey key, StoredRow row) {

@@ -20,6 +20,8 @@ import dev.marmot.sqlite.file.ddl.state.SchemaMemory;
 import dev.marmot.sqlite.file.kept.KeptRows;
 import dev.marmot.sqlite.file.table.TableSet;
 import dev.marmot.sqlite.file.triggers.Hooks;
+import dev.marmot.sqlite.file.values.LargeValues;
+import dev.marmot.sqlite.file.values.StoredReferences;
 import dev.marmot.sqlite.schema.CanonicalKey;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.Connection;
@@ -95,7 +97,7 @@ public final class WriteSide implements AutoCloseable {
             hooks,
             memory,
             (on, table, encoding) ->
-                new TableWriter(on, table, encoding, options.maxRowBytes(), triggers)
+                new TableWriter(on, table, encoding, options.largeValues(), triggers)
                     .telling(() -> Optional.ofNullable(laterWrites)),
             replicating,
             options.schema().isPresent());
@@ -118,10 +120,7 @@ public final class WriteSide implements AutoCloseable {
     this.newestSeq =
         new Query(connection, "SELECT ifnull(max(seq),0) FROM main.__marmot_change_log");
     this.trimLog =
-        new Query(
-            connection,
-            "DELETE FROM main.__marmot_change_log WHERE seq<=?1 AND seq<?2"
-                + " AND seq NOT IN (SELECT seq FROM main.__marmot_held_back)");
+        new Query(connection, "DELETE FROM main.__marmot_change_log WHERE seq<=?1 AND seq<?2");
     this.pendingSchema = new Query(connection, SchemaMemory.ANY_PENDING);
     this.setBack = new SetBackCheck(connection, memory);
     this.settings = new SettingsState(connection, memory);
@@ -141,6 +140,9 @@ public final class WriteSide implements AutoCloseable {
       StoreOptions options)
       throws SQLException {
     WriteSettings.set(connection);
+    if (options.valueFiles().isPresent()) {
+      StoredReferences.take(connection, options.valueFiles().get());
+    }
     return new WriteSide(connection, hooks, memory, replicating, options);
   }
 
@@ -239,9 +241,8 @@ public final class WriteSide implements AutoCloseable {
     return options;
   }
 
-  /** Stored rows with more bytes are not read. */
-  public long maxRowBytes() {
-    return options.maxRowBytes();
+  public LargeValues largeValues() {
+    return options.largeValues();
   }
 
   public PendingKeys pending() {
@@ -333,7 +334,7 @@ public final class WriteSide implements AutoCloseable {
   public void begin(ReplicaState state, boolean reads) throws SQLException {
     merging.awaitTurn();
     applied = state.newestOwnSeq();
-    boolean later = !reads && pending.mayReadLater();
+    boolean later = !reads;
     for (int locks = 1; migration == null; locks++) {
       refresh();
       long logged = newestSeq.number(0);

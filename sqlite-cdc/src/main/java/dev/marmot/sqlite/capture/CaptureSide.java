@@ -7,7 +7,6 @@ import dev.marmot.sqlite.LogRow;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
-import dev.marmot.sqlite.capture.LaterParts.Captured;
 import dev.marmot.sqlite.capture.patch.BeforeImages;
 import dev.marmot.sqlite.capture.patch.LogView;
 import dev.marmot.sqlite.capture.patch.RowEdits;
@@ -71,7 +70,7 @@ public final class CaptureSide implements AutoCloseable {
   private final SetBackCheck setBack;
   private final Query newestSeq;
   private final Query mark;
-  private final HeldBack heldBack;
+
   private final PrimaryKeyState keys;
   private final BeforeImages beforeImages;
   private final LaterParts laterParts;
@@ -84,7 +83,7 @@ public final class CaptureSide implements AutoCloseable {
   private boolean large;
 
   private volatile long seqFloor;
-  private volatile Optional<OversizedWrite> lastOversized = Optional.empty();
+
   private volatile boolean sendsDocuments;
   private volatile BooleanSupplier writesAlone = () -> false;
   private long newestVersion = -1;
@@ -112,11 +111,11 @@ public final class CaptureSide implements AutoCloseable {
             hooks,
             memory,
             (on, table, encoding) ->
-                new CaptureTable(on, table, encoding, options.maxRowBytes(), owners),
+                new CaptureTable(on, table, encoding, options.largeValues(), owners),
             true,
             options.schema().isPresent());
     this.schema = new OutgoingSchema(connection);
-    this.heldBack = HeldBack.open(connection, options.clock());
+
     this.indexes = new IndexCapture(connection);
     this.wal = wal;
     this.laterParts =
@@ -183,16 +182,6 @@ public final class CaptureSide implements AutoCloseable {
     return sendsDocuments;
   }
 
-  /** How many rows are too large to be sent. Thread-safe. */
-  public int heldBack() {
-    return heldBack.count();
-  }
-
-  /** The last one that a capture has met. Thread-safe. */
-  public Optional<OversizedWrite> lastOversized() {
-    return lastOversized;
-  }
-
   /** Newest row of the change log that was ever read. Thread-safe. */
   public long seqFloor() {
     return seqFloor;
@@ -225,21 +214,17 @@ public final class CaptureSide implements AutoCloseable {
 
   public Optional<CapturedChanges> capture(long afterSeq, CaptureLimits limits, ReplicaState state)
       throws SQLException {
-    Optional<Captured> captured = laterParts.after(afterSeq);
+    Optional<CapturedChanges> captured = laterParts.after(afterSeq);
     if (captured.isEmpty()) {
       captured = readConsistently(afterSeq, limits, state, false);
       captured = large ? readAllParts(afterSeq, limits, state) : captured;
     }
-    if (captured.isPresent()) {
-      // Before anything is sent: what the change set covers, it makes the applier forget.
-      heldBack.save(captured.get().notes());
-    }
-    return captured.map(Captured::changes);
+    return captured;
   }
 
   /** Returns the first part. The applier waits meanwhile, but without the write lock. */
-  private Optional<Captured> readAllParts(long afterSeq, CaptureLimits limits, ReplicaState state)
-      throws SQLException {
+  private Optional<CapturedChanges> readAllParts(
+      long afterSeq, CaptureLimits limits, ReplicaState state) throws SQLException {
     beforeImages.turn().lock();
     try {
       return readConsistently(afterSeq, limits, state, true);
@@ -251,7 +236,7 @@ public final class CaptureSide implements AutoCloseable {
     }
   }
 
-  private Optional<Captured> readConsistently(
+  private Optional<CapturedChanges> readConsistently(
       long afterSeq, CaptureLimits limits, ReplicaState state, boolean allParts)
       throws SQLException {
     large = false;
@@ -316,7 +301,7 @@ public final class CaptureSide implements AutoCloseable {
     end.update();
   }
 
-  private Optional<Captured> read(LogTail tail, CaptureLimits limits, Moment at)
+  private Optional<CapturedChanges> read(LogTail tail, CaptureLimits limits, Moment at)
       throws SQLException {
     boolean joined = limits.joinsParts() && !at.allParts();
     large = joined && !tail.fits();
@@ -328,7 +313,7 @@ public final class CaptureSide implements AutoCloseable {
     ownerships.begin();
     kept = keptAway.any();
 
-    TailRows rows = new TailRows(tail, kept ? keptAway : null, keys.begin(), heldBack.any());
+    TailRows rows = new TailRows(tail, kept ? keptAway : null, keys.begin());
     TailRows.Part part = rows.next(limits);
     large = joined && part.cut();
     if (large) {
@@ -340,19 +325,17 @@ public final class CaptureSide implements AutoCloseable {
     }
 
     view = LogView.of(view, connection, tracker.changeLog(), tracker.tables().schema());
-    CapturedChanges first = changes(tail, rows, part, at);
+    CapturedChanges first = changes(tail, part, at);
     RowEdits edits =
         beforeImages.edits(
             view, at.afterSeq(), first, this::shadowed, laterParts.scratch(), at.allParts());
-    Captured captured = new Captured(beforeImages.describe(edits, first), part.notes());
+    CapturedChanges captured = beforeImages.describe(edits, first);
     while (part.cut() && at.allParts()) {
       long afterSeq = part.maxSeq();
       part = rows.next(limits);
-      laterParts.add(
-          afterSeq,
-          new Captured(beforeImages.describe(edits, changes(tail, rows, part, at)), part.notes()));
+      laterParts.add(afterSeq, beforeImages.describe(edits, changes(tail, part, at)));
     }
-    lastOversized = rows.lastOversized().or(() -> lastOversized);
+
     return Optional.of(captured);
   }
 
@@ -409,12 +392,11 @@ public final class CaptureSide implements AutoCloseable {
     return Objects.requireNonNull(tracker.tables().named(row.table())).rowKey(row.key());
   }
 
-  private CapturedChanges changes(LogTail tail, TailRows rows, TailRows.Part part, Moment at)
-      throws SQLException {
+  private CapturedChanges changes(LogTail tail, TailRows.Part part, Moment at) throws SQLException {
     boolean complete = !part.cut() && tail.complete();
     long newest = complete ? part.maxSeq() : newestSeq.number(0);
     boolean unfinished = !complete || uncertain.number(0) != 0;
-    boolean exact = !unfinished && !kept && rows.lastOversized().isEmpty() && heldBack.count() == 0;
+    boolean exact = !unfinished && !kept;
     CapturedChanges changes =
         new CapturedChanges(
             part.rows(),
@@ -436,9 +418,8 @@ public final class CaptureSide implements AutoCloseable {
   @Override
   public void close() throws SQLException {
     try (connection;
-        wal;
-        laterParts) {
-      heldBack.close();
+        wal) {
+      laterParts.close();
     }
   }
 }

@@ -11,6 +11,7 @@ import dev.marmot.sqlite.file.document.DocumentHashes;
 import dev.marmot.sqlite.file.scratch.Scratch;
 import dev.marmot.sqlite.file.table.RowReader;
 import dev.marmot.sqlite.file.table.RowReader.StoredRow;
+import dev.marmot.sqlite.file.values.LargeValues;
 import dev.marmot.sqlite.schema.CanonicalKey;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.Connection;
@@ -33,13 +34,13 @@ final class CaptureTable implements AutoCloseable, Scratch.Shared {
       Connection connection,
       TableSchema schema,
       String encoding,
-      long maxRowBytes,
+      LargeValues large,
       KeyOwnerships ownerships)
       throws SQLException {
     this.schema = schema;
     this.shape = schema.shape();
     this.keys = new CanonicalKey(schema, encoding);
-    this.reader = new RowReader(connection, schema, maxRowBytes);
+    this.reader = new RowReader(connection, schema, large);
     this.ownerships = ownerships;
     this.cost = 1 + indexes(connection, schema.name());
     this.documents = DocumentHashes.of(connection, schema);
@@ -158,6 +159,5 @@ final class CaptureTable implements AutoCloseable, Scratch.Shared {
       long seq,
       boolean inserted,
       boolean resent,
-      boolean withdrawn,
       ChangeLog.Cause begun) {}
 }

@@ -7,7 +7,6 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * The parts of a large transaction that were captured together with its first one, until the origin
@@ -17,14 +16,10 @@ final class LaterParts implements AutoCloseable {
   private final Scratch scratch;
   private final Deque<Waiting> waiting = new ArrayDeque<>();
 
-  /** A change set, with what has to be saved before it is sent. */
-  record Captured(CapturedChanges changes, HeldBack.Notes notes) {}
-
   /**
    * @param afterSeq newest change log row of the part before
    */
-  private record Waiting(
-      long afterSeq, CapturedChanges header, List<RowImage> rows, List<HeldBack.Notes> notes) {}
+  private record Waiting(long afterSeq, CapturedChanges header, List<RowImage> rows) {}
 
   LaterParts(Scratch scratch) {
     this.scratch = scratch;
@@ -35,25 +30,20 @@ final class LaterParts implements AutoCloseable {
     return scratch;
   }
 
-  void add(long afterSeq, Captured part) {
+  void add(long afterSeq, CapturedChanges part) {
     List<RowImage> rows = scratch.rows();
-    rows.addAll(part.changes().rows());
-    waiting.add(
-        new Waiting(
-            afterSeq,
-            part.changes().withRows(List.of()),
-            rows,
-            scratch.list(Stream.of(part.notes()))));
+    rows.addAll(part.rows());
+    waiting.add(new Waiting(afterSeq, part.withRows(List.of()), rows));
   }
 
   /**
    * The part that follows a change log row. If there is none, the origin has given up all of them.
    */
-  Optional<Captured> after(long seq) {
-    Optional<Captured> next =
+  Optional<CapturedChanges> after(long seq) {
+    Optional<CapturedChanges> next =
         Optional.ofNullable(waiting.poll())
             .filter(it -> it.afterSeq() == seq)
-            .map(it -> new Captured(it.header().withRows(it.rows()), it.notes().getFirst()));
+            .map(it -> it.header().withRows(it.rows()));
     if (next.isEmpty() || waiting.isEmpty()) {
       close();
     }

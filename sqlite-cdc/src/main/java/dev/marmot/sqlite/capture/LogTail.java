@@ -154,12 +154,10 @@ final class LogTail {
         keyBytes += before == null ? rowKey.canonical().length : 0;
         boolean inserted = before == null ? cause.inserted() : before.inserted();
         boolean resent = cause.resent() && (before == null || before.resent());
-        boolean withdrawn = cause.withdrawn() || (before != null && before.withdrawn());
+
         ChangeLog.Cause begun = before == null ? cause : before.begun();
         long first = before == null ? seq : before.first();
-        changed.put(
-            rowKey,
-            new Changed(table, key, rowKey, first, seq, inserted, resent, withdrawn, begun));
+        changed.put(rowKey, new Changed(table, key, rowKey, first, seq, inserted, resent, begun));
       }
     }
     newest = seq;

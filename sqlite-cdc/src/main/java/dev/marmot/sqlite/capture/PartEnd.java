@@ -55,10 +55,7 @@ record PartEnd(
    */
   private void addParent(List<RowImage> rows, RowKey key, CaptureTable.Changed one)
       throws SQLException {
-    StoredRow row = one.table().reader().find(one.key());
-    if (row == null || row.whole()) {
-      rows.add(image(key, one, row));
-    }
+    rows.add(image(key, one, one.table().reader().find(one.key())));
   }
 
   /**

@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.machine;
 
+import dev.marmot.sqlite.LargeValue;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowPatches;
 import dev.marmot.sqlite.SqliteValue;
@@ -44,10 +45,15 @@ public final class BlobWrites {
   }
 
   private static boolean isRewritten(SqliteValue one, SqliteValue other) {
-    return one instanceof SqliteValue.Blob(byte[] bytes)
-        && other instanceof SqliteValue.Blob(byte[] others)
-        && bytes.length == others.length
-        && !one.equals(other);
+    return blobLength(one) >= 0 && blobLength(one) == blobLength(other) && !one.equals(other);
+  }
+
+  /** Negative for any other value. */
+  private static long blobLength(SqliteValue value) {
+    if (value instanceof LargeValue large) {
+      return large.text() ? -1 : large.length();
+    }
+    return value instanceof SqliteValue.Blob(byte[] bytes) ? bytes.length : -1;
   }
 
   /** Call for each row of the change set, before any is written. */
@@ -64,7 +70,7 @@ public final class BlobWrites {
 
   private static boolean hasBlob(RowImage row) {
     for (SqliteValue value : row.values()) {
-      if (value instanceof SqliteValue.Blob) {
+      if (blobLength(value) >= 0) {
         return true;
       }
     }
@@ -76,24 +82,17 @@ public final class BlobWrites {
     if (row.pending().orElse(Long.MAX_VALUE) > applying.changes().maxSeq()) {
       return;
     }
-    row.stored()
-        .ifPresent(
-            local -> {
-              Optional<RowImage> merged = row.hidden().map(it -> tx.row(it).image());
-              if (rewritten(local, row.image()).stream()
-                  .anyMatch(
-                      column ->
-                          merged
-                              .filter(
-                                  it ->
-                                      it.values().size() > column
-                                          && it.values()
-                                              .get(column)
-                                              .equals(local.values().get(column)))
-                              .isEmpty())) {
-                tx.merging().send(row);
-              }
-            });
+    RowImage local = row.stored().orElse(row.image());
+    List<Integer> columns = rewritten(local, row.image());
+    if (columns.isEmpty()) {
+      return;
+    }
+    List<SqliteValue> merged =
+        row.hidden().map(it -> tx.row(it).image().values()).orElse(List.of());
+    if (columns.stream()
+        .anyMatch(it -> it >= merged.size() || !merged.get(it).equals(local.values().get(it)))) {
+      tx.merging().send(row);
+    }
   }
 
   private void keepBeforeForeign(ReplicaRow row) {

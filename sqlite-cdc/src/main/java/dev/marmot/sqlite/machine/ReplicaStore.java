@@ -8,7 +8,6 @@ import dev.marmot.sqlite.apply.ApplyTarget;
 import dev.marmot.sqlite.apply.install.InstallTransaction;
 import dev.marmot.sqlite.apply.snapshot.StagedReplica;
 import java.util.List;
-import java.util.Set;
 
 /**
  * The application's SQLite file, with the transactions that {@link SqliteStateMachine} is made of.
@@ -51,27 +50,6 @@ public interface ReplicaStore extends ChangeSource, ApplyTarget, AutoCloseable {
    * no write lock; takes as long as copying the file takes. Any thread.
    */
   StagedReplica stage();
-
-  /**
-   * The same for this node's own use: rows that are too large to be sent stay, and stay pending in
-   * the copy. It is no other node's state at any position.
-   */
-  StagedReplica stageWithLargeRows();
-
-  /**
-   * How many rows of this file are too large to be sent. Their keys stay pending, and what the
-   * order log put under them is not here: nobody can be given it. Thread-safe; cheap.
-   */
-  int heldBackRows();
-
-  /** {@code RowImage.keyHash} of each of those rows. Thread-safe. */
-  Set<Long> heldBackKeys();
-
-  /**
-   * Has the next change sets say of some of those rows that they are gone, and keeps them here: so
-   * the order log says what is under their keys, and everybody can be given it. Thread-safe.
-   */
-  void withdraw(Set<Long> keyHashes);
 
   /**
    * The writer window of a snapshot, as {@link ApplyTarget#writers}. Belongs to the applier thread.

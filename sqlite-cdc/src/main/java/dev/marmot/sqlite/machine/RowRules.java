@@ -12,6 +12,7 @@ import dev.marmot.sqlite.WriterEntry;
 import dev.marmot.sqlite.apply.ApplyTransaction;
 import dev.marmot.sqlite.apply.ReplicaRow;
 import dev.marmot.sqlite.file.scratch.Scratch;
+import dev.marmot.sqlite.file.values.ValueBytes;
 import dev.marmot.sqlite.mirror.Applying;
 import dev.marmot.sqlite.mirror.RowStates;
 import dev.marmot.sqlite.mirror.WriterWindow;
@@ -188,6 +189,7 @@ public final class RowRules {
     BlobWrites blobs = new BlobWrites(tx, recent, applying);
     for (RowImage row : changes.rows()) {
       noteKey(row, applying);
+      findValues(row);
       blobs.keep(row);
       if (!decided.add(row)) {
         undecided.add(row);
@@ -216,6 +218,13 @@ public final class RowRules {
     tx.forEachWaiting(changes.origin(), kept::retry);
     applied += changes.rows().size();
     scratch.close();
+  }
+
+  /** A large value travels only when it changes, so the file or the mirror must have the others. */
+  private void findValues(RowImage image) {
+    if (!ValueBytes.exist(image) && !tx.row(image).findsValues() && tx.merging().usesMirror()) {
+      var unused = tx.merging().mirrored(tx.row(image));
+    }
   }
 
   private void noteKey(RowImage image, Applying applying) {

@@ -22,15 +22,15 @@ import java.util.function.Supplier;
  * (docs/internals/protocol.md#install). Confined to the thread that made it.
  */
 final class SnapshotCopy implements StateMachine.Copy {
-  private final ReplicaStore store;
+
   private final StagedReplica staged;
   private final PlanWriter writer;
   private final Missing missing;
 
-  SnapshotCopy(int self, ReplicaStore store, StagedReplica staged, ProtocolRules rules) {
-    this.store = store;
+  SnapshotCopy(StagedReplica staged, ProtocolRules rules) {
+
     this.staged = staged;
-    this.writer = new PlanWriter(self, staged.store(), rules);
+    this.writer = new PlanWriter(PlanWriter.NOBODY, staged.store(), rules);
     this.missing =
         new Missing(
             staged.store().state().file(), staged.leftOut(), staged.resent(), staged.newestSeq());
@@ -64,9 +64,7 @@ final class SnapshotCopy implements StateMachine.Copy {
    */
   private void forgetUnsentRows() {
     if (missing.covered && staged.store().outlook().mirrorPhase().isPresent()) {
-      Set<Long> awaited = new HashSet<>(store.heldBackKeys());
-      awaited.addAll(staged.unknown());
-      missing.keyHashes.retainAll(awaited);
+      missing.keyHashes.retainAll(staged.unknown());
     }
   }
 

@@ -16,7 +16,6 @@ import dev.marmot.sqlite.mirror.WriterWindow;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
@@ -94,21 +93,8 @@ public final class SqliteStateMachine implements StateMachine {
   }
 
   @Override
-  public Copy snapshot(boolean backup) {
-    // A backup's own change sets settle what is pending in it.
-    return backup
-        ? new SnapshotCopy(self, store, store.stageWithLargeRows(), rules)
-        : new SnapshotCopy(PlanWriter.NOBODY, store, store.stage(), rules);
-  }
-
-  @Override
-  public Set<Long> oversizedKeys() {
-    return store.heldBackKeys();
-  }
-
-  @Override
-  public void withdraw(Set<Long> keyHashes) {
-    store.withdraw(keyHashes);
+  public Copy snapshot() {
+    return new SnapshotCopy(store.stage(), rules);
   }
 
   @Override

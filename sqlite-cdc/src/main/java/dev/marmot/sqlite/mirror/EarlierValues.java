@@ -3,12 +3,14 @@ package dev.marmot.sqlite.mirror;
 import dev.marmot.sqlite.ChangeSet;
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Edit;
+import dev.marmot.sqlite.LargeValue;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.apply.ApplyTransaction;
 import dev.marmot.sqlite.apply.MergeTarget;
 import dev.marmot.sqlite.apply.MissingValues.Gap;
 import dev.marmot.sqlite.apply.ReplicaRow;
+import dev.marmot.sqlite.file.codec.Slicer;
 import dev.marmot.sqlite.mirror.RowHistory.Stay;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -157,8 +159,7 @@ public record EarlierValues(ApplyTransaction tx) {
   }
 
   private static boolean isSmall(SqliteValue value) {
-    return !(value instanceof SqliteValue.Text text && text.bytes().length > MAX_VALUE_BYTES)
-        && !(value instanceof SqliteValue.Blob blob && blob.bytes().length > MAX_VALUE_BYTES);
+    return !(value instanceof LargeValue) && Slicer.bytes(value) <= MAX_VALUE_BYTES;
   }
 
   /** The values that a column had before these inverses' updates, the newest first. */

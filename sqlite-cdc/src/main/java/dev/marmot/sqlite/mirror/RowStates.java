@@ -81,7 +81,8 @@ public final class RowStates {
             && (replacer != null
                 || !sent.edit().isPatch()
                 || row.pending().isPresent()
-                || isReadable(row));
+                || row.hasTable()
+                || row.held().isPresent());
     return new Race(
         concurrent, overwrites && !isLogged(sent, row), writer, concurrent ? replacer : null);
   }
@@ -91,15 +92,6 @@ public final class RowStates {
         ? null
         : window.unseenReplacer(
             sent.keyHash(), changes().shown(sent), changes().origin(), changes().file());
-  }
-
-  /** Not if the table is missing here, or the stored row is too large to be read. */
-  private static boolean isReadable(ReplicaRow row) {
-    return row.held().isPresent()
-        || (row.hasTable()
-            && row.stored()
-                .filter(stored -> stored.values().isEmpty() && !row.image().values().isEmpty())
-                .isEmpty());
   }
 
   /** The origin's patches have logged the other write if they have set every column since. */

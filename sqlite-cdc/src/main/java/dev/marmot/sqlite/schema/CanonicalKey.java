@@ -2,7 +2,10 @@ package dev.marmot.sqlite.schema;
 
 import com.dynatrace.hash4j.hashing.Hasher64;
 import com.dynatrace.hash4j.hashing.Hashing;
+import dev.marmot.sqlite.LargeValue;
 import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.file.table.RowReader;
+import dev.marmot.sqlite.file.values.ValueBytes;
 import dev.marmot.sqlite.schema.TableSchema.KeyColumn;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -124,6 +127,11 @@ public final class CanonicalKey {
     }
     if (value instanceof SqliteValue.Blob blob) {
       return bytes(BLOB, blob.bytes().length, blob.bytes(), blob.bytes().length);
+    }
+    if (value instanceof LargeValue large) { // a reference or a UNIQUE value, which may meet a key
+      return large.length() > RowReader.MOST_KEY_BYTES
+          ? large.reference()
+          : encode(column, ValueBytes.inMemory(large));
     }
     return new byte[] {NULL};
   }

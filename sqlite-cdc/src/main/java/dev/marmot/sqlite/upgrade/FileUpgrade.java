@@ -1,10 +1,12 @@
 package dev.marmot.sqlite.upgrade;
 
 import dev.marmot.sqlite.file.bookkeeping.Bookkeeping;
+import dev.marmot.sqlite.file.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.file.db.DatabaseFile;
 import dev.marmot.sqlite.file.db.SqliteReplicationException;
 import dev.marmot.sqlite.file.db.Statements;
 import dev.marmot.sqlite.file.db.Waiting;
+import dev.marmot.sqlite.machine.store.Leftovers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -87,5 +89,17 @@ public final class FileUpgrade {
     FormerKeyRuns.end(connection);
     OlderConflictKeys.rewrite(connection);
     FormatFiveSpool.convert(connection);
+    sendOversizedRows(connection);
+  }
+
+  /** Up to format 6, a row above a limit stayed on its node, and its key in the change log. */
+  private static void sendOversizedRows(Connection connection) throws SQLException {
+    String table = Leftovers.OVERSIZED;
+    if (Statements.number(connection, "SELECT 1 FROM main.sqlite_schema WHERE name='" + table + "'")
+            != 0
+        && Statements.number(connection, "SELECT count(*) FROM main." + table) > 0) {
+      ChangeLog.logAgain(connection, "SELECT seq FROM main." + table);
+      Statements.execute(connection, "DELETE FROM main." + table);
+    }
   }
 }

@@ -52,7 +52,7 @@ final class FormatFiveSpool {
             "SELECT piece FROM __marmot__feed WHERE position<=?1 ORDER BY position DESC LIMIT 1")) {
       select.bind(1, position).forEach(row -> newest[0] = Spool.parse(row.bytes(0)));
     }
-    new PieceCutter(position, newest[0].getOrigin(), newest[0].getMillis(), spool::add).end();
+    new PieceCutter(position, newest[0].getOrigin(), newest[0].getMillis(), 0, spool::add).end();
     return new Joined(first, position, newest[0].getMillis());
   }
 

@@ -103,15 +103,18 @@ class PageCampaign {
   }
 
   /**
-   * Only node 2 has an oversized row; only node 1 has the refused table, whose name reverses text.
+   * Only node 2 has a row without a key; only node 1 has the refused table, whose name reverses
+   * text.
    */
   private static void warnings(Cluster cluster, Browser page) throws Exception {
-    Tools.sqlite(cluster.node(2).database(), "INSERT INTO t(v) VALUES(zeroblob(9000000));");
+    Tools.sqlite(
+        cluster.node(2).database(),
+        "CREATE TABLE coupon(code TEXT PRIMARY KEY); INSERT INTO coupon VALUES(NULL);");
     Tools.sqlite(
         cluster.node(1).database(),
         "CREATE TABLE \"prices\u202egpj.exe\"(id INTEGER PRIMARY KEY, price REAL);"
             + "CREATE INDEX rounded ON \"prices\u202egpj.exe\"(round(price, 2));");
-    page.shows("#warnings", "max-row-bytes");
+    page.shows("#warnings", "rows with NULL");
     page.shows("#warnings", "prices\\u202egpj.exe");
     page.shows(".tables tbody tr", "not replicated");
     page.shows("#verdict.warn", "warnings");
@@ -125,7 +128,7 @@ class PageCampaign {
     page.shows("#verdict", "n3 is down");
     page.shows("#verdict", "The other nodes are replicating");
     page.shows("#node-3", "down for");
-    assertThat(page.text("#warnings")).contains("max-row-bytes", "prices");
+    assertThat(page.text("#warnings")).contains("rows with NULL", "prices");
     assertThat(page.texts("td[data-node='3']")).hasSize(5).allMatch(cell -> cell.endsWith("down"));
     page.picture("one-node-down");
     cluster.node(2).kill();

@@ -7,8 +7,6 @@ import dev.marmot.sqlite.ProtocolRules;
 import dev.marmot.sqlite.ProtocolRules.Rule;
 import dev.marmot.sqlite.Snapshot;
 import dev.marmot.sqlite.StateMachine;
-import java.util.HashSet;
-import java.util.Set;
 
 /**
  * Makes a snapshot of this node while it goes on: a copy of the file without what is pending, then
@@ -18,21 +16,6 @@ import java.util.Set;
  * caller's choice.
  */
 public final class Donation implements AutoCloseable {
-  /** What a snapshot is for, which decides about rows that are too large to be sent. */
-  public enum Purpose {
-    /**
-     * For a node that can ask others, too. Refused while there are such rows: this node does not
-     * know what the order log has under their keys.
-     */
-    ANOTHER_NODE,
-    /**
-     * For a node that nobody else can help. The order log is made to say that nothing is under
-     * those keys, so what other nodes may have there goes to the conflict log.
-     */
-    LAST_RESORT,
-    /** For a file to keep: those rows are in it as this node has them. */
-    BACKUP
-  }
 
   /**
    * The node that gives.
@@ -49,65 +32,27 @@ public final class Donation implements AutoCloseable {
       ProtocolRules rules) {}
 
   private final Donor donor;
-  private final Purpose purpose;
+
   private final ChunkIndex.Hold hold;
   private final StateMachine.Copy copy;
   private final Planner planner;
-  private final Set<Long> withdrawn = new HashSet<>();
 
-  private Donation(Donor donor, Purpose purpose, ChunkIndex.Hold hold, StateMachine.Copy copy) {
+  private Donation(Donor donor, ChunkIndex.Hold hold, StateMachine.Copy copy) {
     this.donor = donor;
-    this.purpose = purpose;
+
     this.hold = hold;
     this.copy = copy;
     this.planner = new Planner(donor.logs(), donor.chunks(), donor.rules());
   }
 
   /** Copies the file; takes as long as that takes. */
-  public static Donation open(Donor donor, Purpose purpose) {
-    if (purpose == Purpose.ANOTHER_NODE) {
-      checkNothingHeldBack(donor.machine());
-    }
+  public static Donation open(Donor donor) {
     ChunkIndex.Hold hold = donor.chunks().hold(); // before the copy: nothing after it goes
     try {
-      return new Donation(
-          donor, purpose, hold, donor.machine().snapshot(purpose == Purpose.BACKUP));
+      return new Donation(donor, hold, donor.machine().snapshot());
     } catch (RuntimeException e) {
       hold.close();
       throw e;
-    }
-  }
-
-  /**
-   * Rows that no change set will ever write again keep the copy incomplete. Some are found to be
-   * too large only after the copy was made.
-   */
-  private void withdrawLargeRows() {
-    if (purpose == Purpose.ANOTHER_NODE) {
-      checkNothingHeldBack(donor.machine());
-    }
-    if (purpose != Purpose.LAST_RESORT) {
-      return;
-    }
-    Set<Long> keyHashes = new HashSet<>(donor.machine().oversizedKeys());
-    keyHashes.retainAll(copy.missing());
-    keyHashes.removeAll(withdrawn);
-    if (!keyHashes.isEmpty() && donor.rules().keep(Rule.WITHDRAW_LARGE_ROWS)) {
-      donor.machine().withdraw(keyHashes);
-    }
-    withdrawn.addAll(keyHashes);
-  }
-
-  /** What the order log put under such a key is nowhere in this node's file any more. */
-  private static void checkNothingHeldBack(StateMachine machine) {
-    int rows = machine.oversizedKeys().size();
-    if (rows > 0) {
-      throw new IllegalStateException(
-          ("cannot make a snapshot of this node: %d of its rows are larger than --max-row-bytes"
-                  + " and were never sent, so it does not know what the others have there; take"
-                  + " another node's, or let this one send them: make them smaller or raise the limit"
-                  + " (see marmot held)")
-              .formatted(rows));
     }
   }
 
@@ -125,7 +70,7 @@ public final class Donation implements AutoCloseable {
             "cannot complete the snapshot: this node caught up by a snapshot itself meanwhile;"
                 + " ask again");
       }
-      withdrawLargeRows();
+
       if (!copy.advance(() -> planner.next(copy.state(), donor.maxRows()))) {
         return false;
       }
@@ -134,11 +79,7 @@ public final class Donation implements AutoCloseable {
   }
 
   private boolean complete() {
-    ProtocolRules rules = donor.rules();
-    boolean whole =
-        copy.missing().isEmpty()
-            || !rules.keep(Rule.DONOR_SENDS_THE_TAIL)
-            || (!rules.keep(Rule.WITHDRAW_LARGE_ROWS) && withdrawn.containsAll(copy.missing()));
+    boolean whole = copy.missing().isEmpty() || !donor.rules().keep(Rule.DONOR_SENDS_THE_TAIL);
     return whole && copy.state().position() >= donor.position();
   }
 

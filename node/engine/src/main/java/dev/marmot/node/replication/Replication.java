@@ -340,7 +340,7 @@ final class Replication implements AutoCloseable {
   }
 
   /** Begins a snapshot of this node; it belongs to the calling thread. */
-  Donation donate(Donation.Purpose purpose) {
+  Donation donate() {
     return Donation.open(
         new Donation.Donor(
             applier.state().position(),
@@ -348,8 +348,7 @@ final class Replication implements AutoCloseable {
             machine,
             parts.chunks(),
             parts.applying().maxRows(),
-            ProtocolRules.ALL),
-        purpose);
+            ProtocolRules.ALL));
   }
 
   void propose(Fence fence) {

@@ -318,7 +318,7 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
   }
 
   /** Begins a snapshot of this node; it belongs to the calling thread. */
-  public Donation donate(Donation.Purpose purpose) {
+  public Donation donate() {
     Replication replication = running("make a snapshot");
     if (parts.doubt().any() || replication.applier().fencing().isDue()) {
       throw new NotStartedException(
@@ -332,7 +332,7 @@ public final class Replicator implements OrderedLogs.Listener, AutoCloseable {
           "cannot make a snapshot of node %d: %s; ask another node, or try again when this one is ready"
               .formatted(parts.self(), refusal.get()));
     }
-    return replication.donate(purpose);
+    return replication.donate();
   }
 
   /**

@@ -252,27 +252,6 @@ class KeepBothTest {
   }
 
   @Test
-  void tooLargeToBeSent_followsAllTheSame() throws SQLException {
-    try (Side one = open(1, SHOP);
-        Side two = open(2, SHOP)) {
-      List<Side> both = List.of(one, two);
-      one.run("INSERT INTO orders(customer) VALUES('Ann')");
-      two.run(
-          "INSERT INTO orders(customer) VALUES('Bob')",
-          "INSERT INTO items VALUES('b',1,zeroblob(9000000))");
-      CapturedChanges first = one.capture();
-      CapturedChanges second = two.capture();
-      order(one, first, both);
-      order(two, second, both);
-      assertThat(two.query("SELECT order_id,length(n) FROM items")).isEqualTo("1000000000|9000000");
-
-      two.run("UPDATE items SET n=0");
-      order(two, two.capture(), both);
-      assertSame(both, "SELECT * FROM items", "b|1000000000|0");
-    }
-  }
-
-  @Test
   void movedInASnapshot_whatIsPendingFollows() throws SQLException {
     try (Side one = open(1, SHOP);
         Side two = open(2, SHOP)) {

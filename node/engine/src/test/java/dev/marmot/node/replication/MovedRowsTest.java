@@ -129,30 +129,6 @@ class MovedRowsTest {
   }
 
   @Test
-  void tooLargeWhenItMoves_isSentWhenItIsSmaller() throws SQLException {
-    try (Side one = Side.open(directory, 1, TABLE);
-        Side two = Side.open(directory, 2, TABLE)) {
-      List<Side> both = List.of(one, two);
-      one.run("INSERT INTO t VALUES('of one')");
-      two.run("INSERT INTO t VALUES('of two')");
-      CapturedChanges first = one.capture();
-      CapturedChanges second = two.capture();
-      two.run("UPDATE t SET v=zeroblob(9000000)");
-      assertThat(two.store.capture(second.maxSeq(), Side.ALL).orElseThrow().rows()).isEmpty();
-      order(one, first, both);
-      order(two, second, both);
-      assertThat(two.query("SELECT length(v) FROM t ORDER BY rowid")).isEqualTo("6 9000000");
-      assertThat(one.query("SELECT v FROM t ORDER BY rowid")).isEqualTo("of one of two");
-
-      two.run("UPDATE t SET v='small' WHERE length(v)>6");
-      order(two, two.capture(), both);
-      assertSame(both, "SELECT v FROM t ORDER BY rowid", "of one small");
-      assertThat(two.store.heldBackRows()).isZero();
-      assertThat(two.store.pendingChanges()).isZero();
-    }
-  }
-
-  @Test
   void searchIndex_knowsTheNewRowid() throws SQLException {
     String[] schema = {
       TABLE,

@@ -23,19 +23,12 @@ final class Application {
   boolean transact(RandomGenerator random) {
     MemoryFile next = disk.current().copy();
     List<LocalWrite> writes = new ArrayList<>();
-    int largeEvery = world.setup().largeEvery();
+
     for (int i = random.nextInt(8) == 0 ? 8 : 1 + random.nextInt(3); i > 0; i--) {
       int key = random.nextInt(OpaqueRows.KEYS);
       boolean delete = random.nextInt(5) == 0 && next.rows.containsKey(key);
-      if (next.large.contains(key)) {
-        continue; // it stays so for long, as uploaded files do
-      }
-      LocalWrite write = write(next, key, delete);
-      writes.add(write);
-      if (largeEvery > 0 && write.token % largeEvery == 0 && !delete) {
-        next.large.add(key);
-        world.coverage().count(Event.LARGE_ROWS);
-      }
+
+      writes.add(write(next, key, delete));
     }
     commit(next, writes);
     return !writes.isEmpty();
@@ -50,11 +43,6 @@ final class Application {
     return writes;
   }
 
-  /** All rows that are too large are written again, and are small. */
-  void shrink() {
-    transact(disk.current().large, false);
-  }
-
   private LocalWrite write(MemoryFile file, int key, boolean delete) {
     LocalWrite write = world.ledger().add(node, file.file, key, delete);
     Long replaced = delete ? file.rows.remove(key) : file.rows.put(key, write.token);
@@ -64,13 +52,13 @@ final class Application {
     if (delete) {
       file.deletes.put(key, write.token);
     }
-    file.large.remove(key);
+
     if (world.has(Sabotage.SEQ_REUSED) && file.pending().isEmpty()) {
       file.changeLog.clear();
       file.newestSeq = 0;
       file.settledSeq = 0;
     }
-    file.logChange(key, false);
+    file.logChange(key);
     write.seq = file.newestSeq;
     return write;
   }

@@ -52,17 +52,13 @@ final class Captures {
   void captured(int node, CapturedChanges changes, MemoryFile file) {
     coverage.count(Event.CAPTURES);
     coverage.count(Event.SPLIT_CAPTURES, changes.complete() ? 0 : 1);
-    coverage.count(
-        Event.WITHDRAWN_ROWS,
-        changes.rows().stream()
-            .filter(row -> row.tombstone() && file.rows.containsKey(OpaqueRows.key(row)))
-            .count());
+
     if (Trace.ON) {
       Trace.print("  n%d captures %s up to %d", node, Trace.rows(changes.rows()), changes.maxSeq());
     }
     List<LocalWrite> covered = WriteLedger.coveredBy(file, changes.maxSeq());
     Map<Integer, Long> deletes = new HashMap<>(file.deletes);
-    deletes.keySet().removeAll(file.rows.keySet()); // a withdrawal is nobody's delete
+    deletes.keySet().removeAll(file.rows.keySet());
     queue(node).addLast(new Capture(node, changes, Map.copyOf(file.last), deletes, covered));
   }
 

@@ -14,8 +14,7 @@ final class Coverage {
     STEPS,
     LOCAL_TRANSACTIONS,
     LOCAL_WRITES,
-    LARGE_ROWS,
-    WITHDRAWN_ROWS,
+
     CAPTURES,
     SPLIT_CAPTURES,
     CHUNKS,

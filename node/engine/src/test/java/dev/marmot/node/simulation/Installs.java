@@ -2,7 +2,6 @@ package dev.marmot.node.simulation;
 
 import dev.marmot.node.replication.Donation;
 import dev.marmot.node.replication.Donation.Donor;
-import dev.marmot.node.replication.Donation.Purpose;
 import dev.marmot.node.replication.order.OlderCopyException;
 import dev.marmot.node.simulation.Coverage.Event;
 import dev.marmot.node.simulation.SimulatedNode.Part;
@@ -26,7 +25,7 @@ final class Installs {
     this.crash = crash;
   }
 
-  /** Begins a snapshot, as if nobody else could give one: that may be asked for at any time. */
+  /** Begins a snapshot. */
   static Donation begin(SimulatedNode.Life life, int maxRows, ProtocolRules rules) {
     return Donation.open(
         new Donor(
@@ -35,8 +34,7 @@ final class Installs {
             life.machine(),
             life.chunks(),
             maxRows,
-            rules),
-        Purpose.LAST_RESORT);
+            rules));
   }
 
   /** A node that needs a snapshot asks somebody for it, and installs it once it is complete. */

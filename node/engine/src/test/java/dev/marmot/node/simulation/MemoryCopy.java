@@ -23,7 +23,7 @@ final class MemoryCopy implements StateMachine.Copy {
     this.hazard = hazard;
     this.copy = live.copy();
     copy.changeLog.clear();
-    copy.large.clear();
+
     if (!withPending) {
       copy.rows.keySet().removeAll(live.pending());
       live.pending().forEach(key -> missing.add(OpaqueRows.hash(key)));

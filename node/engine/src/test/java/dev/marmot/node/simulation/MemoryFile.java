@@ -28,9 +28,8 @@ final class MemoryFile {
    * One row of the change log.
    *
    * @param mark drawn when it was written
-   * @param withdrawn whether it says that nothing is under the key, though a large row is
    */
-  record Change(long seq, int mark, int key, boolean withdrawn) {}
+  record Change(long seq, int mark, int key) {}
 
   /** The application's writes that led to this state, newest first; states share their tails. */
   private record History(LocalWrite newest, @Nullable History older) {}
@@ -41,9 +40,6 @@ final class MemoryFile {
   final Map<Integer, Long> rows = new TreeMap<>();
 
   final Deque<Change> changeLog = new ArrayDeque<>();
-
-  /** The keys of the rows that are too large to be sent. They stay pending. */
-  final Set<Integer> large = new TreeSet<>();
 
   final Map<Integer, LastApplied> last = new HashMap<>();
   final Map<Integer, Long> minEpoch = new HashMap<>();
@@ -77,7 +73,7 @@ final class MemoryFile {
     MemoryFile copy = new MemoryFile(file, marks);
     copy.rows.putAll(rows);
     copy.changeLog.addAll(changeLog);
-    copy.large.addAll(large);
+
     copy.last.putAll(last);
     copy.minEpoch.putAll(minEpoch);
     copy.deletes.putAll(deletes);
@@ -100,7 +96,7 @@ final class MemoryFile {
 
   /** The same when change log rows up to this one are applied. */
   Set<Integer> pending(long settled) {
-    Set<Integer> keys = new TreeSet<>(large);
+    Set<Integer> keys = new TreeSet<>();
     changeLog.stream().filter(it -> it.seq() > settled).forEach(it -> keys.add(it.key()));
     return keys;
   }
@@ -133,8 +129,8 @@ final class MemoryFile {
     return newest.values();
   }
 
-  void logChange(int key, boolean withdrawn) {
-    changeLog.addLast(new Change(++newestSeq, marks.incrementAndGet(), key, withdrawn));
+  void logChange(int key) {
+    changeLog.addLast(new Change(++newestSeq, marks.incrementAndGet(), key));
   }
 
   /** What was drawn for a change log row; 0 when it is not there. */

@@ -17,7 +17,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -115,24 +114,9 @@ final class MemoryMachine implements StateMachine {
   }
 
   @Override
-  public Copy snapshot(boolean backup) {
+  public Copy snapshot() {
     hazard.pass();
     return new MemoryCopy(disk.current(), hazard, world.has(Sabotage.DONOR_SENDS_PENDING));
-  }
-
-  @Override
-  public Set<Long> oversizedKeys() {
-    return disk.current().large.stream().map(OpaqueRows::hash).collect(Collectors.toSet());
-  }
-
-  @Override
-  public void withdraw(Set<Long> keyHashes) {
-    transact(
-        next ->
-            next.large.stream()
-                .filter(key -> keyHashes.contains(OpaqueRows.hash(key)))
-                .forEach(key -> next.logChange(key, true)),
-        (before, after) -> {});
   }
 
   @Override

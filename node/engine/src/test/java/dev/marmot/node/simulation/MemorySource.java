@@ -48,17 +48,14 @@ record MemorySource(
     boolean complete = changes.size() == all.size();
     int most = changes.size() > limits.rows() ? limits.part() : limits.rows();
     for (MemoryFile.Change change : changes) {
-      boolean large = file.large.contains(change.key());
-      boolean travels = change.withdrawn() || !large;
-      RowImage image = OpaqueRows.image(change.key(), large ? null : file.rows.get(change.key()));
-      bytes += travels ? Slicer.rawBytes(image) : 0;
+
+      RowImage image = OpaqueRows.image(change.key(), file.rows.get(change.key()));
+      bytes += Slicer.rawBytes(image);
       if (rows.size() == most || (!rows.isEmpty() && bytes > limits.bytes())) {
         complete = false;
         break;
       }
-      if (travels) {
-        rows.add(image);
-      }
+      rows.add(image);
       maxSeq = change.seq();
     }
     if (maxSeq == afterSeq) {

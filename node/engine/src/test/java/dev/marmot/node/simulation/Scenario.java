@@ -51,7 +51,6 @@ final class Scenario {
                 leftOut),
             0,
             false,
-            0,
             Set.of(),
             Set.of());
     world = new World(setup);
@@ -79,13 +78,6 @@ final class Scenario {
 
   Application application(int node) {
     return node(node).application;
-  }
-
-  /** A row that an application has just written is too large to be sent. */
-  void enlarge(int node, int key) {
-    MemoryFile next = file(node).copy();
-    next.large.add(key);
-    node(node).disk.commit(next, List.of());
   }
 
   // ---- what a node does

@@ -72,15 +72,6 @@ record Schedule(long seed, Setup setup, List<Step> steps, List<Integer> kept) {
     }
   }
 
-  /** One schedule of six has some rows that are too large to be sent, and one has many. */
-  private static int largeEvery(long seed) {
-    return switch ((int) (seed % 6)) {
-      case 2 -> 3;
-      case 5 -> 15;
-      default -> 0;
-    };
-  }
-
   /** Whether nodes apply nothing for a while now and then: in one schedule of twelve. */
   boolean holds() {
     return seed % 12 == 10;
@@ -104,10 +95,8 @@ record Schedule(long seed, Setup setup, List<Step> steps, List<Integer> kept) {
   /** The schedule of a seed. */
   static Schedule of(long seed, int length) {
     SplittableRandom random = new SplittableRandom(seed);
-    Setup setup =
-        Setup.random(random, new SplittableRandom(~seed))
-            .withLargeRows(largeEvery(seed))
-            .with(ground(seed));
+    Setup setup = Setup.random(random, new SplittableRandom(~seed)).with(ground(seed));
+
     List<Step> steps = new ArrayList<>(length);
     for (int i = 0; i < length; i++) {
       Action action = Action.draw(random);

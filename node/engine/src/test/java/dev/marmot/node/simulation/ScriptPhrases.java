@@ -24,8 +24,6 @@ final class ScriptPhrases {
       List.of(
           // what applications do
           new Phrase("NODE writes ROWS", (p, w) -> p.write(w.group(1), w.group(2))),
-          new Phrase(
-              "NODE writes ROW, too large to send", (p, w) -> p.writeLarge(w.group(1), w.group(2))),
           new Phrase("NODE deletes KEY", (p, w) -> p.delete(w.group(1), w.group(2))),
           // what nodes do
           new Phrase("NODE proposes", each(Scenario::propose)),

@@ -41,12 +41,6 @@ final class ScriptPlayer {
     }
   }
 
-  /** The row is held back until it is written again. */
-  void writeLarge(String node, String row) {
-    write(node, row);
-    ids(node).forEach(id -> nodes.enlarge(id, key(row)));
-  }
-
   void delete(String node, String key) {
     ids(node).forEach(id -> nodes.application(id).transact(List.of(key(key)), true));
   }

@@ -14,7 +14,6 @@ import java.util.random.RandomGenerator;
  * @param maxRows rows after which an apply transaction takes no further entry
  * @param faultPercent how many of the faults that are drawn happen
  * @param nodesDie whether nodes may die for ever
- * @param largeEvery of so many written rows one is too large to be sent; 0 when none is
  * @param ground what else happens below the protocol
  */
 record Setup(
@@ -25,7 +24,6 @@ record Setup(
     ProtocolRules rules,
     int faultPercent,
     boolean nodesDie,
-    int largeEvery,
     Set<Ground> ground,
     Set<Sabotage> sabotage) {
   /** What happens in some schedules only. */
@@ -71,25 +69,14 @@ record Setup(
         rules,
         pick(random, 15, 40, 100),
         random.nextInt(3) == 0,
-        0,
         Set.of(),
         Set.of());
-  }
-
-  /**
-   * The same with oversized rows.
-   *
-   * @param every of so many written rows one is too large to be sent; 0 when none is
-   */
-  Setup withLargeRows(int every) {
-    return new Setup(
-        nodes, shards, maxRows, origin, rules, faultPercent, nodesDie, every, ground, sabotage);
   }
 
   /** The same with more that happens below the protocol. */
   Setup with(Set<Ground> other) {
     return new Setup(
-        nodes, shards, maxRows, origin, rules, faultPercent, nodesDie, largeEvery, other, sabotage);
+        nodes, shards, maxRows, origin, rules, faultPercent, nodesDie, other, sabotage);
   }
 
   /** The same without some rules of the protocol. */
@@ -97,31 +84,13 @@ record Setup(
     ProtocolRules fewer =
         new ProtocolRules(rules.windowKeys(), rules.pieceBytes(), rules.chunkBytes(), left);
     return new Setup(
-        nodes,
-        shards,
-        maxRows,
-        origin,
-        fewer,
-        faultPercent,
-        nodesDie,
-        largeEvery,
-        ground,
-        sabotage);
+        nodes, shards, maxRows, origin, fewer, faultPercent, nodesDie, ground, sabotage);
   }
 
   /** The same with something broken around the protocol. */
   Setup with(Sabotage broken) {
     return new Setup(
-        nodes,
-        shards,
-        maxRows,
-        origin,
-        rules,
-        faultPercent,
-        nodesDie,
-        largeEvery,
-        ground,
-        Set.of(broken));
+        nodes, shards, maxRows, origin, rules, faultPercent, nodesDie, ground, Set.of(broken));
   }
 
   boolean membersChange() {

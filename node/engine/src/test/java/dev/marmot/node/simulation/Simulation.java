@@ -391,9 +391,7 @@ final class Simulation {
       members.finish(random);
     }
     for (SimulatedNode node : world.living()) {
-      if (!node.dead) {
-        node.application.shrink();
-      }
+
       if (!node.isUp()) {
         start(node, random);
       }

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import dev.marmot.node.config.LocalPorts;
+import dev.marmot.sqlite.file.db.Statements;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -104,7 +105,7 @@ class AcknowledgedWritesTest {
   }
 
   @Test
-  void responses_waitForLeftOutRows_notForReaders_andNeverCoverAnOversizedRow() throws Exception {
+  void responses_waitForLeftOutRows_notForReaders_andNeverCoverARowWithoutKey() throws Exception {
     start();
     try (Connection backup = connect(1);
         Statement statement = backup.createStatement();
@@ -125,10 +126,11 @@ class AcknowledgedWritesTest {
       assertThat(ids.getString(1)).isEqualTo("1");
     }
 
-    for (int attempt = 0; attempt < 2; attempt++) {
-      HttpResponse<String> oversized = post("REPLACE INTO doc VALUES(7, zeroblob(9<<20))");
-      assertThat(oversized.statusCode()).isEqualTo(503);
-      assertThat(oversized.body()).contains("row 7 of table doc (9,437,", "--max-row-bytes");
+    HttpResponse<String> large = post("REPLACE INTO doc VALUES(7, zeroblob(9<<20))");
+    assertThat(large.statusCode()).isEqualTo(200);
+    nodes.get(1).await(large.headers().firstValueAsLong("Marmot-Position").orElseThrow(), SOON);
+    try (Connection standby = connect(2)) {
+      assertThat(Statements.number(standby, "SELECT count(*) FROM doc WHERE rowid=7")).isOne();
     }
     assertThat(post("DELETE FROM doc").statusCode()).isEqualTo(200);
 

@@ -10,6 +10,7 @@ import dev.marmot.sqlite.file.db.SqliteError;
 import dev.marmot.sqlite.file.db.SqliteReplicationException;
 import dev.marmot.sqlite.file.db.Statements;
 import dev.marmot.sqlite.file.table.RowReader;
+import dev.marmot.sqlite.file.values.LargeValues;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.IndexDeclaration;
 import dev.marmot.sqlite.schema.IndexDeclaration.Family;
@@ -29,7 +30,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
 /**
@@ -38,7 +38,6 @@ import java.util.zip.CRC32C;
  */
 public final class BackupComparison {
   private static final Duration LOCK_WAIT = Duration.ofSeconds(5);
-  private static final long MOST_READ_BYTES = 1 << 20;
 
   private final Connection connection;
   private final DatabaseSchema present;
@@ -51,12 +50,10 @@ public final class BackupComparison {
    *
    * @param returning rows that only the backup has
    * @param vanishing rows that only the database has
-   * @param largestBytes of the backup's differing rows that would have to travel
    * @param virtual whether it is a search index; one with other words has a changing row
    */
-  public record Rows(
-      long returning, long changing, long vanishing, long largestBytes, boolean virtual) {
-    public static final Rows EQUAL = new Rows(0, 0, 0, 0, false);
+  public record Rows(long returning, long changing, long vanishing, boolean virtual) {
+    public static final Rows EQUAL = new Rows(0, 0, 0, false);
 
     public long count() {
       return returning + changing + vanishing;
@@ -67,7 +64,6 @@ public final class BackupComparison {
           returning + other.returning,
           changing + other.changing,
           vanishing + other.vanishing,
-          Math.max(largestBytes, other.largestBytes),
           virtual || other.virtual);
     }
   }
@@ -154,7 +150,8 @@ public final class BackupComparison {
     long[] count = {0};
     try (Query keys = new Query(connection, sql);
         RowReader rows =
-            new RowReader(connection, present.table(table.name()).orElseThrow(), MOST_READ_BYTES)) {
+            new RowReader(
+                connection, present.table(table.name()).orElseThrow(), LargeValues.COMPARED)) {
       keys.forEach(
           row -> {
             List<SqliteValue> key = row.values(0, names.size());
@@ -172,26 +169,20 @@ public final class BackupComparison {
       if (!SqliteError.isStatementFault(e) || wanted.table(table.name()).isPresent()) {
         throw e;
       }
-      return new Rows(0, 1, 0, 0, false);
+      return new Rows(0, 1, 0, false);
     }
   }
 
   private Rows ofTable(String table) throws SQLException {
     Optional<TableSchema> theirs = wanted.table(table);
     List<String> columns = commonColumns(table);
-    if (theirs.isEmpty()) {
+    if (theirs.filter(this::hasSameKey).isEmpty()) {
       return withoutKey(table, columns, "1");
     }
     TableSchema schema = theirs.get();
     String keyed = NullKeys.absent(schema);
-    if (!hasSameKey(schema)) {
-      String largest =
-          "SELECT max(%s) FROM backup.%s s WHERE %s"
-              .formatted(bytes(schema), Sql.quote(table), keyed);
-      return withoutKey(table, columns, "1")
-          .plus(new Rows(0, 0, 0, Statements.number(connection, largest), false));
-    }
-    Rows rows = byKey(table, columns, sameKey(schema), keyed, bytes(schema));
+
+    Rows rows = byKey(table, columns, sameKey(schema), keyed);
     return keyed.equals("1") ? rows : rows.plus(withoutKey(table, columns, "NOT " + keyed));
   }
 
@@ -223,35 +214,20 @@ public final class BackupComparison {
     return Sql.balanced(same, "AND");
   }
 
-  private static String bytes(TableSchema table) {
-    Stream<String> key =
-        table.keyKind() == TableSchema.KeyKind.ROWID_ALIAS
-            ? Stream.empty()
-            : table.key().stream().map(TableSchema.KeyColumn::name);
-    return Sql.balanced(
-        Stream.concat(
-                Stream.of("0"),
-                Stream.concat(key, table.columns().stream())
-                    .map(name -> "ifnull(octet_length(s.%s),0)".formatted(Sql.quote(name))))
-            .toList(),
-        "+");
-  }
-
-  private Rows byKey(String table, List<String> columns, String sameKey, String which, String bytes)
+  private Rows byKey(String table, List<String> columns, String sameKey, String which)
       throws SQLException {
     String sql =
         """
-        SELECT count(*), count(*) FILTER (WHERE EXISTS(SELECT 1 FROM main.%1$s m WHERE %2$s)), max(%5$s)
+        SELECT count(*), count(*) FILTER (WHERE EXISTS(SELECT 1 FROM main.%1$s m WHERE %2$s))
         FROM backup.%1$s s WHERE %4$s AND NOT EXISTS(SELECT 1 FROM main.%1$s m WHERE %3$s)"""
-            .formatted(Sql.quote(table), sameKey, sameRow(sameKey, columns), which, bytes);
+            .formatted(Sql.quote(table), sameKey, sameRow(sameKey, columns), which);
     long surplus = count("main", table, which) - count("backup", table, which);
     List<Rows> found = new ArrayList<>();
     try (Query query = new Query(connection, sql)) {
       query.forEach(
           row -> {
             long returning = row.number(0) - row.number(1);
-            found.add(
-                new Rows(returning, row.number(1), surplus + returning, row.number(2), false));
+            found.add(new Rows(returning, row.number(1), surplus + returning, false));
           });
     }
     return found.get(0);
@@ -260,7 +236,7 @@ public final class BackupComparison {
   /** A changed row counts as one that vanishes and one that returns. */
   private Rows withoutKey(String table, List<String> columns, String which) throws SQLException {
     if (columns.isEmpty()) {
-      return new Rows(count("backup", table, "1"), 0, count("main", table, "1"), 0, false);
+      return new Rows(count("backup", table, "1"), 0, count("main", table, "1"), false);
     }
     List<String> values = new ArrayList<>();
     List<String> groups = new ArrayList<>();
@@ -278,7 +254,7 @@ public final class BackupComparison {
                 .formatted(
                     Sql.quote(table), String.join(",", values), which, String.join(",", groups)));
     long surplus = count("main", table, which) - count("backup", table, which);
-    return new Rows(returning, 0, surplus + returning, 0, false);
+    return new Rows(returning, 0, surplus + returning, false);
   }
 
   /** Tables of other modules are not compared: equal rows need not be stored alike. */
@@ -290,19 +266,16 @@ public final class BackupComparison {
     Family family = index.get().family();
     if (!index.get().ownsContent()) {
       boolean same = words("main", table, family).equals(words("backup", table, family));
-      return new Rows(0, same ? 0 : 1, 0, 0, true);
+      return new Rows(0, same ? 0 : 1, 0, true);
     }
     String rows = family == Family.RTREE ? table.name() : table.name() + "_content";
     List<String> columns = commonColumns(rows);
-    String bytes =
-        columns.stream()
-            .map("ifnull(octet_length(s.%s),0)"::formatted)
-            .collect(Collectors.joining("+"));
-    return new Rows(0, 0, 0, 0, true)
+
+    return new Rows(0, 0, 0, true)
         .plus(
             columns.isEmpty()
                 ? withoutKey(rows, columns, "1")
-                : byKey(rows, columns, "m.rowid=s.rowid", "1", bytes));
+                : byKey(rows, columns, "m.rowid=s.rowid", "1"));
   }
 
   /** A checksum of all that a full-text index finds, or why that cannot be read. */

@@ -59,12 +59,12 @@ public final class SnapshotFile {
           refuseExisting(what, target, replace);
           PrivateFiles.copy(snapshot.path(), next);
           long held = count(next, "__marmot_held");
-          long unsent = count(next, "__marmot_held_back");
+
           BackupSettings settings = BackupSettings.of(next);
           new Cleanup(new DatabaseFile(next, LOCK_WAIT)).run();
           Map<String, String> tables =
               new TreeMap<>(DatabaseDigest.ofFile(next, TablePatterns.NONE));
-          SnapshotInfo info = info(snapshot, version, time, held, unsent, tables);
+          SnapshotInfo info = info(snapshot, version, time, held, tables);
           write(next, info);
           settings.leaveIn(next);
           appear(next, target, replace);
@@ -90,7 +90,6 @@ public final class SnapshotFile {
       String version,
       Instant time,
       long held,
-      long unsent,
       Map<String, String> tables) {
     ReplicaState state = snapshot.state();
     return new SnapshotInfo(
@@ -100,7 +99,6 @@ public final class SnapshotFile {
         Instant.ofEpochMilli(time.toEpochMilli()),
         version,
         held,
-        unsent,
         tables);
   }
 
@@ -121,7 +119,7 @@ public final class SnapshotFile {
     values.put("time", info.time().toString());
     values.put("version", info.version());
     values.put("held", Long.toString(info.heldRows()));
-    values.put("unsent", Long.toString(info.unsentRows()));
+
     info.tables().forEach((name, hash) -> values.put(TABLE_KEY + name, hash));
     try (Connection connection = new DatabaseFile(file, LOCK_WAIT).connect();
         Statement statement = connection.createStatement()) {
@@ -224,7 +222,6 @@ public final class SnapshotFile {
         Instant.parse(values.getOrDefault("time", Instant.EPOCH.toString())),
         values.getOrDefault("version", ""),
         Long.parseLong(values.getOrDefault("held", "0")),
-        Long.parseLong(values.getOrDefault("unsent", "0")),
         tables);
   }
 

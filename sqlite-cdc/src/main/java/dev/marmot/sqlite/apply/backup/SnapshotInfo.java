@@ -10,7 +10,6 @@ import java.util.Map;
  * @param position position in the order log at which the rows stand
  * @param version of Marmot, which wrote it
  * @param heldRows rows that the saving node could not store, so that the file lacks them
- * @param unsentRows rows in it that no other node had, since they are too large to be sent
  * @param tables number of rows and content hash of each replicated table by name
  */
 public record SnapshotInfo(
@@ -20,7 +19,6 @@ public record SnapshotInfo(
     Instant time,
     String version,
     long heldRows,
-    long unsentRows,
     Map<String, String> tables) {
   public SnapshotInfo {
     tables = Map.copyOf(tables);

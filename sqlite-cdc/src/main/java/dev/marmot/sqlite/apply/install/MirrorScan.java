@@ -3,6 +3,7 @@ package dev.marmot.sqlite.apply.install;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.file.db.DatabaseFile;
 import dev.marmot.sqlite.file.db.Query;
+import dev.marmot.sqlite.file.db.SqlConsumer;
 import dev.marmot.sqlite.file.table.RowReader;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.nio.file.Path;
@@ -27,11 +28,6 @@ public final class MirrorScan implements AutoCloseable {
   private final Connection connection;
   private final BooleanSupplier goesOn;
 
-  /** Takes a suspect. */
-  public interface Suspects {
-    void add(List<SqliteValue> key) throws SQLException;
-  }
-
   private MirrorScan(Connection connection, BooleanSupplier goesOn) {
     this.connection = connection;
     this.goesOn = goesOn;
@@ -51,7 +47,8 @@ public final class MirrorScan implements AutoCloseable {
   }
 
   /** For a table that both declare alike. */
-  public void compare(TableSchema table, Suspects suspects) throws SQLException {
+  public void compare(TableSchema table, SqlConsumer<List<SqliteValue>> suspects)
+      throws SQLException {
     DifferenceColumns both = new DifferenceColumns(table, table, "", false);
     String sameKey = both.keysEqual("m", both.liveKeys, "s", both.snapshotKeys);
     String sameRow =
@@ -60,7 +57,12 @@ public final class MirrorScan implements AutoCloseable {
     scan(table, both.snapshotTable(), "s", both.liveTable() + " AS m WHERE " + sameKey, suspects);
   }
 
-  private void scan(TableSchema table, String from, String alias, String partner, Suspects suspects)
+  private void scan(
+      TableSchema table,
+      String from,
+      String alias,
+      String partner,
+      SqlConsumer<List<SqliteValue>> suspects)
       throws SQLException {
     List<String> keys = RowReader.keyNames(table);
     String unmatched =
@@ -105,10 +107,11 @@ public final class MirrorScan implements AutoCloseable {
     }
   }
 
-  private void report(Query query, int arity, Suspects suspects) throws SQLException {
+  private void report(Query query, int arity, SqlConsumer<List<SqliteValue>> suspects)
+      throws SQLException {
     query.whileTrue(
         row -> {
-          suspects.add(row.values(0, arity));
+          suspects.accept(row.values(0, arity));
           return goesOn.getAsBoolean();
         });
   }

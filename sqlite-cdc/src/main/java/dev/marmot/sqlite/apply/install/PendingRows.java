@@ -115,11 +115,10 @@ final class PendingRows implements AutoCloseable {
           || side.kept().parked().isDeferred(transaction.key(left))) {
         continue;
       }
-      try (RowReader reader = new RowReader(differences.reading(), schema, side.maxRowBytes())) {
+      try (RowReader reader = new RowReader(differences.reading(), schema, side.largeValues())) {
         StoredRow found = reader.find(left.key());
         if (found != null) {
-          SnapshotRows.requireWhole(
-              found, schema, side.maxRowBytes(), "a row that waits to be sent had its key");
+
           store(transaction.row(found.image(schema.shape(), left.keyHash())));
         }
       }
@@ -153,7 +152,7 @@ final class PendingRows implements AutoCloseable {
               .collect(
                   Collectors.joining(",", "SELECT ", " FROM main." + Sql.quote(theirs.name())));
       try (Query rows = new Query(differences.reading(), sql);
-          RowReader reader = new RowReader(differences.reading(), theirs, side.maxRowBytes())) {
+          RowReader reader = new RowReader(differences.reading(), theirs, side.largeValues())) {
         rows.forEach(
             row -> {
               OptionalLong held = KeyReference.keyIn(row.values(0, 1).get(0));
@@ -289,7 +288,7 @@ final class PendingRows implements AutoCloseable {
               differences.reading(),
               inSnapshot,
               differences.encoding(),
-              side.maxRowBytes(),
+              side.largeValues(),
               side.triggers());
       probes.put(inSnapshot.name(), probe);
     }
@@ -310,7 +309,7 @@ final class PendingRows implements AutoCloseable {
   private RowReader reader(TableSchema inSnapshot) {
     return readers.computeIfAbsent(
         inSnapshot.name(),
-        name -> new RowReader(differences.reading(), inSnapshot, side.maxRowBytes()));
+        name -> new RowReader(differences.reading(), inSnapshot, side.largeValues()));
   }
 
   /** What is not pending is not skipped and hides nothing. */
@@ -347,7 +346,7 @@ final class PendingRows implements AutoCloseable {
     if (table.schema().uniqueIndexes().isEmpty()) {
       return;
     }
-    try (RowReader mine = new RowReader(side.connection(), table.schema(), side.maxRowBytes())) {
+    try (RowReader mine = new RowReader(side.connection(), table.schema(), side.largeValues())) {
       TableWriter theirs = probe(difference.snapshot());
       forEachKey(
           table,
@@ -377,8 +376,7 @@ final class PendingRows implements AutoCloseable {
     }
     difference.remove(collider.key(), table);
     TableSchema schema = difference.snapshot();
-    String reason = "it collides with a row that waits to be sent";
-    SnapshotRows.requireWhole(collider, schema, side.maxRowBytes(), reason);
+
     RowImage ordered = collider.image(schema.shape(), table.keys().keyHash(own.canonical()));
     transaction.forgetReadRows();
     defer(transaction.row(ordered));

@@ -39,11 +39,11 @@ final class RefusedRows {
   void hold(TableDifference difference, TableWriter table, List<SqliteValue> key, String reason)
       throws SQLException {
     TableSchema schema = difference.snapshot();
-    try (RowReader reader = new RowReader(differences.reading(), schema, side.maxRowBytes())) {
+    try (RowReader reader = new RowReader(differences.reading(), schema, side.largeValues())) {
       StoredRow row = reader.find(key);
       if (row != null) {
         long hash = table.keys().keyHash(table.keys().encode(row.key()));
-        SnapshotRows.requireWhole(row, table.schema(), side.maxRowBytes(), reason);
+
         hold(row.image(schema.shape(), hash), reason);
       }
     }
@@ -64,7 +64,7 @@ final class RefusedRows {
         table == null
             ? "there is no such table here, or it does not replicate"
             : "the table has other columns or another primary key than the snapshot's";
-    try (RowReader reader = new RowReader(differences.reading(), schema, side.maxRowBytes());
+    try (RowReader reader = new RowReader(differences.reading(), schema, side.largeValues());
         Query all = new Query(differences.reading(), reader.selectAll())) {
       all.forEach(
           row -> {
@@ -73,7 +73,7 @@ final class RefusedRows {
             boolean keyless = stored.key().contains(SqliteValue.Null.NULL);
             RowImage image = stored.image(schema.shape(), hash);
             if (!keyless && (table == null || !pending.contain(transaction.key(image)))) {
-              SnapshotRows.requireWhole(stored, schema, side.maxRowBytes(), reason);
+
               hold(image, reason);
             }
           });

@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.apply.merge;
 
+import dev.marmot.sqlite.LargeValue;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.file.table.RowReader;
 import dev.marmot.sqlite.file.table.RowReader.StoredRow;
@@ -89,6 +90,6 @@ final class RowIdentity {
       String ascii = new String(text.bytes(), StandardCharsets.ISO_8859_1).replace("\0", "");
       return ascii.length() < RANDOM_LENGTH && ascii.matches("(?s).*[0-9]");
     }
-    return !(value instanceof SqliteValue.Blob);
+    return !(value instanceof SqliteValue.Blob || value instanceof LargeValue);
   }
 }

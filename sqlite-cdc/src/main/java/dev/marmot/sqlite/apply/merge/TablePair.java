@@ -36,8 +36,8 @@ final class TablePair implements AutoCloseable {
     this.source = source;
     this.writer = writer;
     this.theirs = theirs;
-    this.targetRows = new RowReader(target, writer.schema(), Long.MAX_VALUE);
-    this.sourceRows = new RowReader(source, theirs, Long.MAX_VALUE);
+    this.targetRows = new RowReader(target, writer.schema(), writer.largeValues());
+    this.sourceRows = new RowReader(source, theirs, writer.largeValues());
     this.order =
         folded(writer.schema().columns()).stream()
             .mapToInt(folded(theirs.columns())::indexOf)
@@ -102,7 +102,7 @@ final class TablePair implements AutoCloseable {
         (row, key) ->
             visitor.visit(
                 new StoredRow(
-                    row.key(), IntStream.of(order).mapToObj(row.values()::get).toList(), 0, 0),
+                    row.key(), IntStream.of(order).mapToObj(row.values()::get).toList(), 0),
                 key));
   }
 

@@ -122,7 +122,7 @@ public final class Adoption {
       query.bind(1, new SecureRandom().nextLong()).update();
     }
     Bookkeeping.create(connection, new SecureRandom()); // an older version made fewer tables
-    for (String table : List.of("change_log", "held_back", "skipped", "parked", "hidden")) {
+    for (String table : List.of("change_log", "skipped", "parked", "hidden")) {
       statement.execute("DELETE FROM main.__marmot_" + table);
     }
     statement.execute(FORGET_NODE);

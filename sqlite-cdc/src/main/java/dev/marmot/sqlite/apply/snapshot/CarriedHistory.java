@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.apply.snapshot;
 
+import com.google.common.hash.HashCode;
 import dev.marmot.sqlite.MergePhase;
 import dev.marmot.sqlite.RowEvent;
 import dev.marmot.sqlite.apply.DecisionLog;
@@ -8,9 +9,12 @@ import dev.marmot.sqlite.capture.patch.RowEvents;
 import dev.marmot.sqlite.capture.patch.StoredPhase;
 import dev.marmot.sqlite.file.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.file.db.Statements;
+import dev.marmot.sqlite.file.values.StoredReferences;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /**
  * The mirror's history in a snapshot, and in a database that was made of one. Pure functions of a
@@ -38,13 +42,21 @@ public final class CarriedHistory {
     RowEvents.create(copy);
   }
 
-  /** Removes from a complete copy what its receiver does not need. */
+  /**
+   * Removes from a complete copy what its receiver does not need, and adds the large values that
+   * the rest names.
+   */
   static void seal(Connection copy) throws SQLException {
     long cookie = Statements.number(copy, "PRAGMA main.schema_version");
     Statements.execute(copy, "DROP TABLE main.__marmot__decision");
     if (!StoredPhase.load(copy).isDecided()) {
       Statements.execute(copy, "DROP TABLE main.__marmot__event");
     }
+    Set<HashCode> named = new HashSet<>();
+    Statements.execute(copy, "BEGIN");
+    StoredReferences.forEach(copy, named::add);
+    StoredReferences.carry(copy, named);
+    Statements.execute(copy, "COMMIT");
     Statements.execute(copy, "PRAGMA main.schema_version=" + cookie);
   }
 

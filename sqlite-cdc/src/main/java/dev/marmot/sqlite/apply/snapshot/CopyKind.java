@@ -17,7 +17,6 @@ import java.util.function.LongConsumer;
 public record CopyKind(
     Use use, Optional<Connection> first, KnownRows known, LongConsumer estimated) {
   public static final CopyKind SNAPSHOT = new CopyKind(Use.SNAPSHOT, Optional.empty());
-  public static final CopyKind BACKUP = new CopyKind(Use.BACKUP, Optional.empty());
 
   /** For the kinds that estimate nothing. */
   public CopyKind(Use use, Optional<Connection> first) {
@@ -28,8 +27,7 @@ public record CopyKind(
   public enum Use {
     /** Where tables merge, the mirror supplies the ordered rows and the history. */
     SNAPSHOT,
-    /** The same, but rows that are too large to be sent stay, and stay pending. */
-    BACKUP,
+
     /** For a node without a mirror: the copy has the ordered rows that the file itself knows. */
     MIRROR,
     /** The same, with estimates for the other rows, and with the file's pending schema changes. */

@@ -109,21 +109,19 @@ final class OwnRows implements AutoCloseable {
     }
     if (kind.first().isPresent()) {
       StoredRow row = firstRows(table.schema()).find(key.key());
-      return row == null ? key : row.whole() ? row.image(key.shape(), key.keyHash()) : null;
+      return row == null ? key : row.image(key.shape(), key.keyHash());
     }
     if (kind.use() != CopyKind.Use.SEED) {
       return null;
     }
     kind.estimated().accept(key.keyHash());
     StoredRow local = table.find(key.key());
-    return local == null || !local.whole()
-        ? key
-        : writes.estimate(local.image(key.shape(), key.keyHash()));
+    return local == null ? key : writes.estimate(local.image(key.shape(), key.keyHash()));
   }
 
   private RowReader firstRows(TableSchema table) {
     return firstRows.computeIfAbsent(
-        table.id(), id -> new RowReader(kind.first().orElseThrow(), table, options.maxRowBytes()));
+        table.id(), id -> new RowReader(kind.first().orElseThrow(), table, options.largeValues()));
   }
 
   @Override

@@ -55,8 +55,7 @@ public final class StagedReplica implements AutoCloseable {
 
   /**
    * {@code RowImage.keyHash} of each row that was left out because it was pending. The copy is
-   * complete once a record has written each of them. One that is too large to be sent is not among
-   * them when it is known what the order log has under its key.
+   * complete once a record has written each of them.
    */
   public long[] leftOut() {
     return leftOut.clone();

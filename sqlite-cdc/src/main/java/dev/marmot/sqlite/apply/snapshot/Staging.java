@@ -8,7 +8,6 @@ import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.WriteResult;
 import dev.marmot.sqlite.apply.TableWriter;
 import dev.marmot.sqlite.apply.WriteSide;
-import dev.marmot.sqlite.capture.HeldBack;
 import dev.marmot.sqlite.capture.patch.BeforeImages;
 import dev.marmot.sqlite.capture.patch.StoredPhase;
 import dev.marmot.sqlite.file.bookkeeping.Bookkeeping;
@@ -24,9 +23,9 @@ import dev.marmot.sqlite.file.ddl.state.Header;
 import dev.marmot.sqlite.file.ddl.state.KnownFile;
 import dev.marmot.sqlite.file.ddl.state.SchemaMemory;
 import dev.marmot.sqlite.file.table.RowReader;
-import dev.marmot.sqlite.file.table.RowReader.StoredRow;
 import dev.marmot.sqlite.file.triggers.Hooks;
 import dev.marmot.sqlite.file.triggers.StandbyTrigger;
+import dev.marmot.sqlite.file.values.ValueBytes;
 import dev.marmot.sqlite.migration.apply.SchemaApplier;
 import dev.marmot.sqlite.migration.apply.SchemaTarget;
 import dev.marmot.sqlite.migration.apply.SchemaTransaction;
@@ -273,22 +272,17 @@ public final class Staging {
     try (Statement statement = copy.createStatement()) {
       statement.execute("PRAGMA synchronous=OFF");
       side.begin(state, true);
-      statement.execute("DELETE FROM main.__marmot_held_back");
+
       long newestSeq = Statements.number(copy, "SELECT max(seq) FROM main.__marmot_change_log");
       LongStream.Builder resent = LongStream.builder();
       long[] leftOut;
       if (kind.becomesMirror()) {
         try (OwnRows own = new OwnRows(kind, side, state, options)) {
           own.learn(ordered);
-          leftOut = removePending(side, false, resent, own::find);
+          leftOut = removePending(side, resent, own::find);
         }
       } else {
-        leftOut =
-            removePending(
-                side,
-                kind.use() == CopyKind.Use.BACKUP,
-                resent,
-                (table, key) -> ordered.find(table.schema(), key));
+        leftOut = removePending(side, resent, (table, key) -> ordered.find(table.schema(), key));
       }
       ordered.copyHistory(copy);
       removeDeferred(side);
@@ -298,9 +292,7 @@ public final class Staging {
       statement.execute("DELETE FROM main.__marmot_parked");
       statement.execute("DELETE FROM main.__marmot_hidden");
       statement.execute("DELETE FROM main.__marmot_skipped");
-      statement.execute(
-          "DELETE FROM main.__marmot_change_log"
-              + " WHERE seq NOT IN (SELECT seq FROM main.__marmot_held_back)");
+      statement.execute("DELETE FROM main.__marmot_change_log");
       side.logWasCut();
       side.commit(state, () -> {});
       return new StagedReplica(
@@ -318,12 +310,8 @@ public final class Staging {
     @Nullable RowImage find(TableWriter table, RowImage key) throws SQLException;
   }
 
-  /**
-   * Removes the rows of pending keys. Of one that is too large no record will ever come, but what
-   * is under it may be known: then nothing is missing.
-   */
-  private long[] removePending(
-      WriteSide side, boolean butLargeRows, LongConsumer resent, Lookup ordered)
+  /** Removes the rows of pending keys. */
+  private long[] removePending(WriteSide side, LongConsumer resent, Lookup ordered)
       throws SQLException {
     // No constraint concerns a document, so a mirror decides alike without one.
     boolean needsDocuments = !StoredPhase.needsMirror(side.connection(), options);
@@ -337,12 +325,7 @@ public final class Staging {
                 List<SqliteValue> key = side.changeLog().keyAt(seq, arity);
                 RowKey rowKey = new RowKey(table.schema().name(), canonical);
                 boolean known = side.kept().hidden().get(rowKey).isPresent();
-                StoredRow row = known || butLargeRows ? table.find(key) : null;
-                long tooLarge = row == null ? 0 : row.tooLarge();
-                if (tooLarge > 0 && butLargeRows) {
-                  holdBack(side, rowKey, new HeldBack.Entry(id, canonical, seq, tooLarge));
-                  return;
-                }
+
                 if (!known) {
                   RowImage gone =
                       new RowImage(
@@ -359,9 +342,7 @@ public final class Staging {
                 }
                 side.triggers().suspend(table.schema());
                 table.delete(key);
-                if (tooLarge == 0 || !known) {
-                  hashes.add(table.keys().keyHash(canonical));
-                }
+                hashes.add(table.keys().keyHash(canonical));
                 if (side.resends().isOnlyResent(table.schema(), rowKey, 0)) {
                   resent.accept(table.keys().keyHash(canonical));
                 }
@@ -384,13 +365,6 @@ public final class Staging {
     } else {
       side.merging().leftOut().add(keyHash);
     }
-  }
-
-  /** The row stays in the copy; what the order log has under its key does not matter there. */
-  private void holdBack(WriteSide side, RowKey key, HeldBack.Entry entry) throws SQLException {
-    HeldBack.add(side.connection(), entry, options.clock());
-    side.kept().parked().remove(key);
-    side.kept().hidden().remove(key);
   }
 
   /** Under a deferred key the table has an older row than the shadowed one, pending or not. */
@@ -424,7 +398,11 @@ public final class Staging {
     String reason = "there is no such table here, or it does not replicate";
     if (table != null) {
       side.triggers().suspend(table.schema());
-      if (!(table.write(image, null) instanceof WriteResult.Refused refused)) {
+      WriteResult result =
+          ValueBytes.exist(image)
+              ? table.write(image, null)
+              : new WriteResult.Refused("a large value of it is missing");
+      if (!(result instanceof WriteResult.Refused refused)) {
         return;
       }
       reason =

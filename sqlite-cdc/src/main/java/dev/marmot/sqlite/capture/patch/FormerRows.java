@@ -73,11 +73,6 @@ public final class FormerRows {
     append(row.keyHash(), position, shapeId(row), PackedRows.pack(row.content()));
   }
 
-  /** The same for a row that is too large to be read. */
-  public void addUnreadable(long keyHash, long position) throws SQLException {
-    append(keyHash, position, batchShape, UNKNOWN);
-  }
-
   private void append(long keyHash, long position, long shape, byte[] image) throws SQLException {
     if (position != batchPosition
         || shape != batchShape
@@ -128,7 +123,7 @@ public final class FormerRows {
   /** The entry at this position has supplied that row. */
   public void knownFrom(long keyHash, long position) throws SQLException {
     found.bind(1, keyHash).update();
-    addUnreadable(keyHash, position);
+    append(keyHash, position, batchShape, UNKNOWN);
   }
 
   /** Visits the keys whose rows the mirror still lacks. */

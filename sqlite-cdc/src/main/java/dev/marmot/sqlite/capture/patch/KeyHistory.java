@@ -172,7 +172,7 @@ final class KeyHistory {
     newest = seq;
     if (effect == ChangeLog.Effect.LOST) {
       forgetWrites();
-    } else if (cause.resent() || cause.withdrawn()) {
+    } else if (cause.resent()) {
       resend = seq;
       forgetImages(); // other nodes may have another row
     } else {

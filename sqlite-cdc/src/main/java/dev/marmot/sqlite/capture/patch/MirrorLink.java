@@ -1,21 +1,28 @@
 package dev.marmot.sqlite.capture.patch;
 
+import com.google.common.hash.HashCode;
 import dev.marmot.sqlite.CapturedChanges;
 import dev.marmot.sqlite.Decision;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.file.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.file.codec.CodecException;
+import dev.marmot.sqlite.file.db.DatabaseFile;
 import dev.marmot.sqlite.file.db.SqliteReplicationException;
+import dev.marmot.sqlite.file.db.Statements;
 import dev.marmot.sqlite.file.scratch.Scratch;
+import dev.marmot.sqlite.file.values.StoredReferences;
 import dev.marmot.sqlite.schema.NameIds;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -249,6 +256,27 @@ public final class MirrorLink {
       } catch (SQLException e) {
         damaged(e);
       }
+    }
+  }
+
+  /** Visits the large values that the outbox and the mirror name. */
+  public void forEachLargeValue(Consumer<HashCode> visitor) {
+    try {
+      synchronized (outboxLock) {
+        if (outbox != null) {
+          outbox.forEachLargeValue(visitor);
+        }
+      }
+      Optional<Path> mirror = file();
+      if (mirror.isPresent()) {
+        try (Connection reader =
+            new DatabaseFile(mirror.get(), Duration.ofSeconds(5)).connectReadOnly()) {
+          Statements.execute(reader, "BEGIN");
+          StoredReferences.forEach(reader, visitor);
+        }
+      }
+    } catch (SQLException e) {
+      throw SqliteReplicationException.cannot("read the mirror", e);
     }
   }
 

@@ -14,6 +14,7 @@ import dev.marmot.sqlite.file.ddl.state.SchemaMemory;
 import dev.marmot.sqlite.file.kept.HeldRows;
 import dev.marmot.sqlite.file.table.RowReader;
 import dev.marmot.sqlite.file.table.RowReader.StoredRow;
+import dev.marmot.sqlite.file.values.LargeValues;
 import dev.marmot.sqlite.schema.CanonicalKey;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.NameIds;
@@ -151,7 +152,7 @@ public final class MirrorRows implements AutoCloseable {
               table,
               table.shape(),
               new CanonicalKey(table, declared.encoding()),
-              new RowReader(connection, table, options.maxRowBytes())));
+              new RowReader(connection, table, options.largeValues())));
     }
     cookie = declared.version();
   }
@@ -179,7 +180,7 @@ public final class MirrorRows implements AutoCloseable {
       return held.get().image().content();
     }
     StoredRow row = stored(table, key.key());
-    return row == null ? key : row.whole() ? row.image(table.shape(), key.keyHash()) : null;
+    return row == null ? key : row.image(table.shape(), key.keyHash());
   }
 
   private @Nullable StoredRow stored(MirrorTable table, List<SqliteValue> key) throws SQLException {
@@ -201,18 +202,22 @@ public final class MirrorRows implements AutoCloseable {
         : Optional.empty();
   }
 
-  /** Visits the rows that {@link #find} gives for a table, in no order, but no rejected ones. */
+  /**
+   * Visits the rows that {@link #find} gives for a table, in no order, but no rejected ones. Their
+   * large values can only be compared.
+   */
   public void forEach(long id, long position, RowVisitor visitor) throws SQLException {
     MirrorTable table = covers(position) ? tables.get(id) : null;
     if (table == null) {
       return;
     }
     boolean[] more = {true};
-    try (Query all = new Query(connection, table.reader().selectAll())) {
+    try (RowReader reader = new RowReader(connection, table.schema(), LargeValues.COMPARED);
+        Query all = new Query(connection, reader.selectAll())) {
       all.whileTrue(
           row -> {
-            StoredRow stored = table.reader().read(row);
-            if (stored.whole() && !stored.key().contains(SqliteValue.Null.NULL)) {
+            StoredRow stored = reader.read(row);
+            if (!stored.key().contains(SqliteValue.Null.NULL)) {
               long hash = table.keys().keyHash(table.keys().encode(stored.key()));
               more[0] =
                   former.at(hash, position) != null

@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.capture.patch;
 
+import com.google.common.hash.HashCode;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.file.codec.ChangeSetCodec;
 import dev.marmot.sqlite.file.db.DatabaseFile;
@@ -7,6 +8,7 @@ import dev.marmot.sqlite.file.db.PrivateFiles;
 import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.db.Statements;
 import dev.marmot.sqlite.file.db.Waiting;
+import dev.marmot.sqlite.file.values.StoredReferences;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,6 +16,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * This node's change sets in flight, on disk. A snapshot can contain some that this node never
@@ -73,6 +76,10 @@ final class Outbox implements AutoCloseable {
                   .bind(4, images)
                   .updateOnce();
             });
+  }
+
+  void forEachLargeValue(Consumer<HashCode> visitor) throws SQLException {
+    StoredReferences.forEach(connection, "sent", "images", visitor);
   }
 
   /** Looks at a row that was sent. */

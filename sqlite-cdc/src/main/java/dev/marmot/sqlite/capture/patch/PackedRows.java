@@ -1,6 +1,7 @@
 package dev.marmot.sqlite.capture.patch;
 
 import dev.marmot.sqlite.Edit;
+import dev.marmot.sqlite.LargeValue;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.TableShape;
@@ -30,6 +31,7 @@ final class PackedRows {
   private static final byte REAL = 10;
   private static final byte TEXT = 11;
   private static final byte BLOB = 12;
+  private static final byte REFERENCE = 13;
 
   private final byte[] bytes;
   private int at;
@@ -95,6 +97,9 @@ final class PackedRows {
     if (value instanceof SqliteValue.Int integer) {
       return 1 + length(integer.value());
     }
+    if (value instanceof LargeValue) {
+      return 2 + LargeValue.REFERENCE_BYTES;
+    }
     return value instanceof SqliteValue.Null ? 1 : 1 + Long.BYTES;
   }
 
@@ -136,6 +141,8 @@ final class PackedRows {
       write(TEXT, text.bytes());
     } else if (value instanceof SqliteValue.Blob blob) {
       write(BLOB, blob.bytes());
+    } else if (value instanceof LargeValue large) {
+      write(REFERENCE, large.reference());
     } else if (value instanceof SqliteValue.Real real) {
       bytes[at++] = REAL;
       write(Double.doubleToRawLongBits(real.value()), Long.BYTES);
@@ -183,6 +190,7 @@ final class PackedRows {
       case REAL -> new SqliteValue.Real(Double.longBitsToDouble(number(Long.BYTES)));
       case TEXT -> new SqliteValue.Text(content());
       case BLOB -> new SqliteValue.Blob(content());
+      case REFERENCE -> LargeValue.of(content(), 0);
       default -> new SqliteValue.Int(number(type));
     };
   }

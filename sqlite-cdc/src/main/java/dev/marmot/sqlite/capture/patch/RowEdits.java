@@ -207,8 +207,7 @@ public final class RowEdits {
       return row;
     }
     Edit patch = table.groups(policy, options).diff(before.values(), row.values());
-    RowImage told = row.edited(isBack ? patch : asMovedValues(patch, row), row.over());
-    return Slicer.rawBytes(told) > options.maxRowBytes() ? row : told;
+    return row.edited(isBack ? patch : asMovedValues(patch, row), row.over());
   }
 
   /** Where no value has changed, the shortest one says that the others are known. */
@@ -265,10 +264,8 @@ public final class RowEdits {
       RowImage told = knows ? row.inserted(before.tombstone()) : row;
       return reinserted ? told.edited(Edit.INSERT, over) : insert(told, history, over);
     }
-    RowImage patch =
-        row.edited(
-            history.table().groups(policy, options).diff(before.values(), row.values()), over);
-    return Slicer.rawBytes(patch) > options.maxRowBytes() ? whole(row, false) : patch;
+    return row.edited(
+        history.table().groups(policy, options).diff(before.values(), row.values()), over);
   }
 
   /** Under a deferred key, the file has not had the mirror's row. */
@@ -293,8 +290,7 @@ public final class RowEdits {
       return whole;
     }
     Edit edit = history.table().groups(policy, options).wholeAdding(before.values());
-    RowImage row = whole.edited(edit, whole.over());
-    return Slicer.rawBytes(row) > options.maxRowBytes() ? whole : row;
+    return whole.edited(edit, whole.over());
   }
 
   /** The increments of a new row still count if it turns out to be a duplicate. */
@@ -305,16 +301,14 @@ public final class RowEdits {
       return insert;
     }
     Edit counts = history.table().groups(policy, options).diff(first.values(), insert.values());
-    RowImage row = insert.edited(new Edit(Edit.Kind.INSERT, counts.former()), insert.over());
-    return Slicer.rawBytes(row) > options.maxRowBytes() ? insert : row;
+    return insert.edited(new Edit(Edit.Kind.INSERT, counts.former()), insert.over());
   }
 
   private RowImage insert(RowImage row, KeyHistory history, boolean over) {
     if (policy.says(PolicyRule.Kind.UPSERT, row.table())) {
       ColumnGroups groups = history.table().groups(policy, options);
-      RowImage upsert = row.edited(groups.upsert(row.values()), over);
-      if (!groups.counters().isEmpty() && Slicer.rawBytes(upsert) <= options.maxRowBytes()) {
-        return upsert;
+      if (!groups.counters().isEmpty()) {
+        return row.edited(groups.upsert(row.values()), over);
       }
     }
     return row.edited(Edit.INSERT, over);

@@ -1,7 +1,6 @@
 package dev.marmot.sqlite.control.doctor;
 
 import dev.marmot.sqlite.control.doctor.Report.Topic;
-import dev.marmot.sqlite.file.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.file.db.DatabaseFile;
 import dev.marmot.sqlite.file.db.Statements;
 import dev.marmot.sqlite.schema.DatabaseSchema;
@@ -20,7 +19,6 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +28,7 @@ import java.util.stream.Collectors;
 
 /** Looks at the tables one by one. Confined to one thread. */
 final class TableCheck {
-  private static final int LARGE_BYTES = StoreOptions.DEFAULT_MAX_ROW_BYTES;
+
   private static final String KEYS = "; see docs/concepts/keys.md";
 
   private final Connection connection;
@@ -142,7 +140,6 @@ final class TableCheck {
     if (table.keyKind() == KeyKind.DECLARED) {
       nullKeys(table, subject);
     }
-    largeRows(table, subject);
   }
 
   private boolean isReferenced(TableSchema table) throws SQLException {
@@ -169,37 +166,6 @@ final class TableCheck {
     return ForeignKey.of(connection, table.name()).stream()
             .noneMatch(it -> it.from().contains(Sql.fold(key)))
         && Statements.number(connection, last) == 0;
-  }
-
-  /** Where all nodes begin with them they are no trouble, but a change of them is not sent. */
-  private void largeRows(TableSchema table, String subject) throws SQLException {
-    List<String> columns = new ArrayList<>(table.columns());
-    table.key().forEach(column -> columns.add(column.name()));
-    if (columns.isEmpty()) {
-      return;
-    }
-    // One large value is the usual case; a sum over many columns would be slow to compute.
-    List<String> largest =
-        columns.stream()
-            .map(name -> "octet_length(" + Sql.quote(name) + ")>" + LARGE_BYTES)
-            .toList();
-    String sql =
-        "SELECT count(*) FROM main."
-            + Sql.quote(table.name())
-            + " WHERE "
-            + Sql.balanced(largest, "OR");
-    try (PreparedStatement query = connection.prepareStatement(sql);
-        ResultSet rows = query.executeQuery()) {
-      if (rows.next() && rows.getLong(1) > 0) {
-        findings.warning(
-            subject,
-            rows.getLong(1)
-                + " rows have values of more than "
-                + LARGE_BYTES
-                + " bytes: changes of them are not sent",
-            "keep large values in files, or raise --max-row-bytes and the heap on all nodes");
-      }
-    }
   }
 
   private void unique(TableSchema table, DeclaredColumns declared) {

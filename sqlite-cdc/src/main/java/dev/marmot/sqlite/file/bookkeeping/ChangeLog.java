@@ -4,7 +4,6 @@ import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.file.db.CastQuery;
 import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.db.Statements;
-import dev.marmot.sqlite.file.db.Waiting;
 import dev.marmot.sqlite.file.table.RowReader;
 import dev.marmot.sqlite.file.triggers.HookSql;
 import dev.marmot.sqlite.file.triggers.HookTables;
@@ -34,7 +33,7 @@ public final class ChangeLog implements AutoCloseable {
   private final Query tail;
   private final Query within;
   private final Query one;
-  private final Query heldBack;
+
   private final Query cause;
   private final Query cancel;
   private final Query lose;
@@ -50,9 +49,7 @@ public final class ChangeLog implements AutoCloseable {
             connection,
             select + ">?1 AND (k0 BETWEEN ?2 AND ?3 OR typeof(k0)<>'integer') ORDER BY seq");
     this.one = new Query(connection, select + "=?1");
-    this.heldBack =
-        new Query(
-            connection, select + " IN (SELECT seq FROM main.__marmot_held_back) ORDER BY seq");
+
     this.cause = new Query(connection, "SELECT tbl FROM main.__marmot_change_log WHERE seq=?1");
     this.cancel = new Query(connection, "UPDATE main.__marmot_change_log SET tbl=0 WHERE seq=?1");
     this.lose =
@@ -80,11 +77,6 @@ public final class ChangeLog implements AutoCloseable {
         "SELECT seq,tbl%s,(%s),mark,%s FROM main.__marmot_change_log WHERE seq"
             .formatted(keys, large, HookTables.hasTimes(connection) ? "time" : "NULL");
     return new ChangeLog(connection, select, width, schema);
-  }
-
-  /** Rows whose keys were passed over because their rows are too large to be sent, in order. */
-  public void heldBack(Visitor visitor) throws SQLException {
-    heldBack.whileTrue(row -> visitor.visit(row.number(0), table(row), row));
   }
 
   /** The newest row of the log; 0 when there is none. */
@@ -121,26 +113,17 @@ public final class ChangeLog implements AutoCloseable {
   public static boolean cancelRowidResend(Connection connection, long after) throws SQLException {
     try (Statement statement = connection.createStatement()) {
       String cancel =
-          "UPDATE main.__marmot_change_log SET tbl=0 WHERE seq>%d AND tbl<>0 AND %s AND seq NOT IN (SELECT seq FROM main.__marmot_held_back)"
+          "UPDATE main.__marmot_change_log SET tbl=0 WHERE seq>%d AND tbl<>0 AND %s "
               .formatted(after, HookSql.HAS_ROWID_MARK);
       return statement.executeUpdate(cancel) > 0;
     }
   }
 
-  /** Moves the rows that were held back to the end of the log, to be looked at again. */
-  public static void logAgain(Connection connection) throws SQLException {
-    try (Statement statement = connection.createStatement()) {
-      String move =
-          copying(connection, "tbl", "IN (SELECT seq FROM main.__marmot_held_back) ORDER BY seq");
-      var unused =
-          Waiting.immediately(
-              connection,
-              "look again at rows that were too large",
-              () -> {
-                StandbyTrigger.bypass(connection, () -> statement.execute(move));
-                statement.execute("DELETE FROM main.__marmot_held_back");
-                return true;
-              });
+  /** Logs the keys of some rows of the log again, as it has logged them. */
+  public static void logAgain(Connection connection, String seqs) throws SQLException {
+    String move = copying(connection, "tbl", "IN (" + seqs + ") ORDER BY seq");
+    try (Query again = new Query(connection, move)) {
+      StandbyTrigger.bypass(connection, again::update);
     }
   }
 
@@ -177,13 +160,6 @@ public final class ChangeLog implements AutoCloseable {
     return newest(connection);
   }
 
-  /**
-   * Logs the key of one row of the log as that of a row that is {@linkplain Cause#withdrawn gone}.
-   */
-  public static void withdraw(Connection connection, long seq) throws SQLException {
-    copy(connection, HookSql.WITHDRAWN + "+abs(tbl)%" + HookSql.RESENT, seq);
-  }
-
   /** The rows of the log behind one that name a row by its old key name it by its new one. */
   public static void move(Connection connection, long table, long from, long to, long after)
       throws SQLException {
@@ -194,15 +170,6 @@ public final class ChangeLog implements AutoCloseable {
                 + HookSql.RESENT
                 + "=?4")) {
       move.bind(1, to).bind(2, after).bind(3, from).bind(4, table).update();
-    }
-  }
-
-  /** A row that is too large to be sent has another key; both are canonical. */
-  public static void moveHeldBack(Connection connection, long table, byte[] from, byte[] to)
-      throws SQLException {
-    try (Query heldBack =
-        new Query(connection, "UPDATE main.__marmot_held_back SET k=?1 WHERE tbl=?2 AND k=?3")) {
-      heldBack.bind(1, to).bind(2, table).bind(3, from).update();
     }
   }
 
@@ -370,15 +337,7 @@ public final class ChangeLog implements AutoCloseable {
 
     /** Whether Marmot made it to send a row that was there. */
     public boolean resent() {
-      return table >= HookSql.RESENT && table < HookSql.WITHDRAWN;
-    }
-
-    /**
-     * Whether Marmot made it to say that nothing is under the key, though a row is: it is too large
-     * to be sent.
-     */
-    public boolean withdrawn() {
-      return table >= HookSql.WITHDRAWN && table < HookSql.POSSIBLE;
+      return table >= HookSql.RESENT && table < 2 * HookSql.RESENT;
     }
   }
 
@@ -412,7 +371,7 @@ public final class ChangeLog implements AutoCloseable {
     within.close();
     possible.close();
     one.close();
-    heldBack.close();
+
     cause.close();
     cancel.close();
     lose.close();

@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.file.bookkeeping;
 
+import dev.marmot.sqlite.LargeValue;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.file.table.RowReader;
@@ -73,7 +74,9 @@ public final class LaterWrites {
   private static List<SqliteValue> withValues(List<SqliteValue> key, @Nullable StoredRow row) {
     List<SqliteValue> all = new ArrayList<>(key);
     all.add(new SqliteValue.Int(row == null ? 0 : 1));
-    all.addAll(row == null ? List.of() : row.values());
+    for (SqliteValue value : row == null ? List.<SqliteValue>of() : row.values()) {
+      all.add(value instanceof LargeValue large ? new SqliteValue.Blob(large.reference()) : value);
+    }
     return all;
   }
 
@@ -101,14 +104,14 @@ public final class LaterWrites {
 
   /**
    * Whether a write explains what the file has under a key. The applier also writes restored rows
-   * again, so it must have left these very values, unless they are too large to read.
+   * again, so it must have left these very values.
    */
   public synchronized boolean hasRow(
       TableSchema table, String encoding, List<SqliteValue> key, @Nullable StoredRow row) {
     String name = Sql.fold(table.name());
-    List<SqliteValue> left = row == null || row.whole() ? withValues(key, row) : key;
+
     return logged.has(name, hash(table, encoding, key))
-        || (othersWrote && applied.has(name, hash(table, encoding, left)));
+        || (othersWrote && applied.has(name, hash(table, encoding, withValues(key, row))));
   }
 
   private static long hash(TableSchema table, String encoding, List<SqliteValue> key) {

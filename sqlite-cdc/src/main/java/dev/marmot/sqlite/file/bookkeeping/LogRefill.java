@@ -36,7 +36,7 @@ final class LogRefill {
             .formatted(LOG, offset, HookSql.RESENT, HookSql.POSSIBLE));
     // What an earlier refill logged follows again.
     Statements.execute(connection, "DELETE FROM main.%s WHERE seq<=%d".formatted(LOG, offset));
-    Statements.execute(connection, "DELETE FROM main.__marmot_held_back");
+
     Statements.execute(
         connection,
         "INSERT INTO main.%s(seq,mark,tbl) VALUES(%d,%s,%d)"

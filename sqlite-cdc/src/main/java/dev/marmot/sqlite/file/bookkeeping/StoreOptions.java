@@ -5,6 +5,9 @@ import dev.marmot.sqlite.file.keys.KeyOwner;
 import dev.marmot.sqlite.file.settings.ClusterSettings;
 import dev.marmot.sqlite.file.settings.SharedOptions;
 import dev.marmot.sqlite.file.triggers.Hooks;
+import dev.marmot.sqlite.file.values.LargeValues;
+import dev.marmot.sqlite.file.values.ValueBytes;
+import dev.marmot.sqlite.file.values.ValueFiles;
 import dev.marmot.sqlite.schema.SchemaReader;
 import dev.marmot.sqlite.schema.TablePatterns;
 import java.nio.file.Path;
@@ -27,7 +30,8 @@ import java.util.function.Supplier;
  * @param clock tells the time that held rows and conflicts bear
  * @param steadyClock measures waits, so it must not jump when the time of day is set
  * @param staging directory in which snapshots are made; empty is the directory of the file
- * @param maxRowBytes rows with more bytes of values are not sent, and never read whole
+ * @param valueFiles has the bytes of large values; without it, rows have all their values with them
+ * @param maxRowBytes a row of the feed has large values with it up to this size
  * @param keysOf the node whose own keys SQLite is to choose (docs/concepts/keys.md#key-blocks);
  *     empty leaves the choice to SQLite
  * @param schema how changes of the schema replicate; empty for a scratch copy, which no other node
@@ -45,6 +49,7 @@ public record StoreOptions(
     InstantSource clock,
     InstantSource steadyClock,
     Optional<Path> staging,
+    Optional<ValueFiles> valueFiles,
     long maxRowBytes,
     Optional<KeyOwner> keysOf,
     Optional<SchemaPace> schema,
@@ -54,11 +59,7 @@ public record StoreOptions(
   /** Most rows of the conflict log unless set otherwise. */
   public static final int DEFAULT_CONFLICT_ROWS = SharedOptions.DEFAULT.conflictRows();
 
-  /**
-   * Largest row unless set otherwise; every node receives what any node sends, so it is the same
-   * whatever memory a node has, and fits the smallest that is supported.
-   */
-  public static final int DEFAULT_MAX_ROW_BYTES = 8 << 20;
+  public static final int DEFAULT_MAX_ROW_BYTES = ValueBytes.MAX_ROW_BYTES;
 
   public StoreOptions {
     if (conflictRows.getAsInt() < 1) {
@@ -79,6 +80,7 @@ public record StoreOptions(
         poll,
         clock,
         clock,
+        Optional.empty(),
         Optional.empty(),
         DEFAULT_MAX_ROW_BYTES,
         Optional.empty(),
@@ -102,7 +104,22 @@ public record StoreOptions(
     return with(next -> next.excluded = patterns);
   }
 
-  /** The same with another size from which on rows are not sent. */
+  public StoreOptions withValueFiles(ValueFiles files) {
+    return with(next -> next.valueFiles = Optional.of(files));
+  }
+
+  /** For the readers of rows that are sent, kept or written. */
+  public LargeValues largeValues() {
+    return valueFiles.isPresent() ? valueFiles.get() : LargeValues.IN_MEMORY;
+  }
+
+  /** For a scratch copy of the file that has these options. */
+  public StoreOptions ofPreview() {
+    return defaults(name + "-preview")
+        .withExcluded(excluded)
+        .with(next -> next.valueFiles = valueFiles);
+  }
+
   public StoreOptions withMaxRowBytes(long bytes) {
     return with(next -> next.maxRowBytes = bytes);
   }
@@ -194,6 +211,7 @@ public record StoreOptions(
         clock,
         next.steadyClock,
         next.staging,
+        next.valueFiles,
         next.maxRowBytes,
         next.keysOf,
         next.schema,
@@ -208,6 +226,7 @@ public record StoreOptions(
     private IntSupplier conflictRows = conflictRows();
     private InstantSource steadyClock = steadyClock();
     private Optional<Path> staging = staging();
+    private Optional<ValueFiles> valueFiles = valueFiles();
     private long maxRowBytes = maxRowBytes();
     private Optional<KeyOwner> keysOf = keysOf();
     private Optional<SchemaPace> schema = schema();

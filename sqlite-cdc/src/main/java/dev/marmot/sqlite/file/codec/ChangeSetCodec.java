@@ -8,10 +8,13 @@ import com.google.protobuf.CodedOutputStream;
 import dev.marmot.proto.v1.ChangeSetRows;
 import dev.marmot.proto.v1.TableRows;
 import dev.marmot.sqlite.Edit;
+import dev.marmot.sqlite.LargeValue;
 import dev.marmot.sqlite.ProtocolRules;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.TableShape;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -35,6 +38,9 @@ public final class ChangeSetCodec {
 
   /** Up to this size, making a context costs more than using it, so all threads share one. */
   private static final int SMALL_BYTES = 2 << 10;
+
+  /** RFC 8878, section 3.1.2. */
+  private static final int SKIPPABLE_FRAME = 0x184D2A50;
 
   private static final ZstdCompressCtx COMPRESSOR = new ZstdCompressCtx().setLevel(LEVEL);
   private static final ZstdDecompressCtx DECOMPRESSOR = new ZstdDecompressCtx();
@@ -63,6 +69,27 @@ public final class ChangeSetCodec {
     CodedOutputStream out = CodedOutputStream.newInstance(raw);
     groups.forEach(group -> group.writeTo(out));
     out.checkNoSpaceLeft();
+    return withReferences(compress(raw), rows);
+  }
+
+  /** Repeats the rows' large values in a frame that zstd skips, where a search can find them. */
+  private static byte[] withReferences(byte[] frame, List<RowImage> rows) {
+    List<LargeValue> large = new ArrayList<>(0);
+    for (int i = 0; i < rows.size(); i++) {
+      large.addAll(LargeValue.among(rows.get(i).values()));
+    }
+    if (large.isEmpty()) {
+      return frame;
+    }
+    int size = large.size() * LargeValue.REFERENCE_BYTES;
+    ByteBuffer both = ByteBuffer.allocate(frame.length + 2 * Integer.BYTES + size);
+    both.order(ByteOrder.LITTLE_ENDIAN).put(frame).putInt(SKIPPABLE_FRAME).putInt(size);
+    large.forEach(it -> both.put(it.reference()));
+    return both.array();
+  }
+
+  private static byte[] compress(byte[] raw) {
+    int size = raw.length;
     if (size > SMALL_BYTES) {
       return Zstd.compress(raw, LEVEL);
     }

@@ -7,6 +7,7 @@ import dev.marmot.proto.v1.Row;
 import dev.marmot.proto.v1.TableRows;
 import dev.marmot.proto.v1.Value;
 import dev.marmot.sqlite.Edit;
+import dev.marmot.sqlite.LargeValue;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.TableShape;
@@ -219,11 +220,19 @@ final class RowDecoder {
             value = new SqliteValue.Text(in.readByteArray());
         case (Value.BLOB_FIELD_NUMBER << 3) | BYTES ->
             value = new SqliteValue.Blob(in.readByteArray());
+        case (Value.LARGE_FIELD_NUMBER << 3) | BYTES -> value = large(in.readByteArray());
         default -> skip(in, tag);
       }
     }
     in.popLimit(outer);
     return value;
+  }
+
+  private static LargeValue large(byte[] reference) throws IOException {
+    if (reference.length != LargeValue.REFERENCE_BYTES) {
+      throw new IOException("a reference to a large value has " + reference.length + " bytes");
+    }
+    return LargeValue.of(reference, 0);
   }
 
   private static void skip(CodedInputStream from, int tag) throws IOException {

@@ -5,6 +5,7 @@ import com.google.protobuf.WireFormat;
 import dev.marmot.proto.v1.Row;
 import dev.marmot.proto.v1.Value;
 import dev.marmot.sqlite.Edit;
+import dev.marmot.sqlite.LargeValue;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import java.io.IOException;
@@ -91,6 +92,9 @@ final class RowEncoder {
     if (value instanceof SqliteValue.Blob blob) {
       return fieldSize(blob.bytes().length);
     }
+    if (value instanceof LargeValue) {
+      return fieldSize(LargeValue.REFERENCE_BYTES);
+    }
     return value instanceof SqliteValue.Real ? TAG_BYTES + Long.BYTES : 0;
   }
 
@@ -146,6 +150,8 @@ final class RowEncoder {
       out.writeByteArray(Value.TEXT_FIELD_NUMBER, text.bytes());
     } else if (value instanceof SqliteValue.Blob blob) {
       out.writeByteArray(Value.BLOB_FIELD_NUMBER, blob.bytes());
+    } else if (value instanceof LargeValue large) {
+      out.writeByteArray(Value.LARGE_FIELD_NUMBER, large.reference());
     } else if (value instanceof SqliteValue.Real real) {
       out.writeFixed64(Value.REAL_BITS_FIELD_NUMBER, Double.doubleToRawLongBits(real.value()));
     }

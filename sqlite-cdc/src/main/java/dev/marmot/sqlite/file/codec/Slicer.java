@@ -1,6 +1,7 @@
 package dev.marmot.sqlite.file.codec;
 
 import dev.marmot.sqlite.Edit;
+import dev.marmot.sqlite.LargeValue;
 import dev.marmot.sqlite.ProtocolRules;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
@@ -71,6 +72,15 @@ public final class Slicer {
     return size;
   }
 
+  /** The same with the bytes of its large values. */
+  public static long allBytes(RowImage image) {
+    long size = rawBytes(image);
+    for (LargeValue large : LargeValue.among(image.values())) {
+      size += large.length();
+    }
+    return size;
+  }
+
   private static long bytes(List<SqliteValue> values) {
     long size = 0;
     for (int i = 0, count = values.size(); i < count; i++) {
@@ -86,6 +96,9 @@ public final class Slicer {
     }
     if (value instanceof SqliteValue.Blob blob) {
       return blob.bytes().length;
+    }
+    if (value instanceof LargeValue) {
+      return LargeValue.REFERENCE_BYTES;
     }
     return value instanceof SqliteValue.Null ? 0 : 8;
   }

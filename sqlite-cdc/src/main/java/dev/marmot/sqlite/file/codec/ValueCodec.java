@@ -3,6 +3,7 @@ package dev.marmot.sqlite.file.codec;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.marmot.proto.v1.Value;
+import dev.marmot.sqlite.LargeValue;
 import dev.marmot.sqlite.SqliteValue;
 
 /** One SQLite value to its protobuf form and back, bit for bit. Pure functions. */
@@ -25,7 +26,9 @@ public final class ValueCodec {
     if (value instanceof SqliteValue.Blob blob) {
       return Value.newBuilder().setBlob(UnsafeByteOperations.unsafeWrap(blob.bytes())).build();
     }
-    return NULL;
+    return value instanceof LargeValue large
+        ? Value.newBuilder().setLarge(ByteString.copyFrom(large.reference())).build()
+        : NULL;
   }
 
   public static SqliteValue decode(Value value) {
@@ -34,6 +37,7 @@ public final class ValueCodec {
       case REAL_BITS -> new SqliteValue.Real(Double.longBitsToDouble(value.getRealBits()));
       case TEXT -> new SqliteValue.Text(bytes(value.getText()));
       case BLOB -> new SqliteValue.Blob(bytes(value.getBlob()));
+      case LARGE -> LargeValue.of(bytes(value.getLarge()), 0);
       case KIND_NOT_SET -> SqliteValue.Null.NULL;
     };
   }

@@ -187,7 +187,7 @@ public final class InitialContent implements AutoCloseable {
               "begin to log changes",
               () -> {
                 begin();
-                statement.execute("DELETE FROM main.__marmot_held_back");
+
                 return statement.execute("DELETE FROM main.__marmot_change_log");
               });
     }

@@ -8,6 +8,7 @@ import dev.marmot.sqlite.TableShape;
 import dev.marmot.sqlite.file.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.file.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.file.db.DatabaseFile;
+import dev.marmot.sqlite.file.db.SqlConsumer;
 import dev.marmot.sqlite.file.db.SqliteReplicationException;
 import dev.marmot.sqlite.file.db.Statements;
 import dev.marmot.sqlite.file.document.DocumentHashes;
@@ -18,6 +19,7 @@ import dev.marmot.sqlite.file.kept.ParkedRows;
 import dev.marmot.sqlite.file.search.IndexDigest;
 import dev.marmot.sqlite.file.table.RowReader;
 import dev.marmot.sqlite.file.table.RowReader.StoredRow;
+import dev.marmot.sqlite.file.values.LargeValues;
 import dev.marmot.sqlite.schema.CanonicalKey;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.SchemaReader;
@@ -119,22 +121,16 @@ public final class Reading implements AutoCloseable {
     return Statements.number(connection, "PRAGMA main.schema_version") == schema.version();
   }
 
-  /** Looks at a row. */
-  public interface Visitor {
-    void visit(RowImage row) throws SQLException;
-  }
-
-  /** The row or a tombstone for each key. A row with more bytes has no values. */
-  public void find(
-      TableSchema table, List<List<SqliteValue>> wanted, long mostBytes, Visitor visitor)
+  /** The row or a tombstone for each key, to compare it. */
+  public void find(TableSchema table, List<List<SqliteValue>> wanted, SqlConsumer<RowImage> visitor)
       throws SQLException {
     CanonicalKey keys = keys(table);
     TableShape shape = table.shape();
-    try (RowReader reader = new RowReader(connection, table, mostBytes)) {
+    try (RowReader reader = new RowReader(connection, table, LargeValues.COMPARED)) {
       for (List<SqliteValue> key : wanted) {
         long hash = keys.keyHash(keys.encode(key));
         StoredRow row = reader.find(key);
-        visitor.visit(
+        visitor.accept(
             row == null
                 ? new RowImage(shape, key, List.of(), true, false, hash)
                 : row.image(shape, hash));
@@ -188,7 +184,7 @@ public final class Reading implements AutoCloseable {
             }
             return true;
           };
-      log.heldBack(visitor);
+
       log.tail(state.newestOwnSeq(), visitor);
     }
   }
@@ -314,7 +310,7 @@ public final class Reading implements AutoCloseable {
   }
 
   private String hash(TableSchema table, List<SqliteValue> key) throws SQLException {
-    try (RowReader reader = new RowReader(connection, table, TableScan.SLICE_BYTES);
+    try (RowReader reader = RowReader.upTo(connection, table, TableScan.SLICE_BYTES);
         TableScan scan = new TableScan(connection, table)) {
       StoredRow row = reader.find(key);
       return row == null ? "" : scan.hash(row).toString();

@@ -4,7 +4,9 @@ import com.dynatrace.hash4j.hashing.HashStream128;
 import com.dynatrace.hash4j.hashing.HashValue128;
 import com.dynatrace.hash4j.hashing.Hasher128;
 import com.dynatrace.hash4j.hashing.Hashing;
+import dev.marmot.sqlite.LargeValue;
 import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.file.values.ValueBytes;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.io.ByteArrayOutputStream;
@@ -54,6 +56,12 @@ public final class RowHash {
 
   /** Adds a value to the hash of a row that is given in pieces. */
   static void append(SqliteValue value, HashStream128 hash) {
+    if (value instanceof LargeValue large) {
+      appendLength(large.text(), large.length(), hash);
+      IntStream.range(0, ValueBytes.pieces(large))
+          .forEach(i -> hash.putBytes(ValueBytes.slice(large, i)));
+      return;
+    }
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     append(value, out);
     hash.putBytes(out.toByteArray());
@@ -65,6 +73,12 @@ public final class RowHash {
   }
 
   HashValue128 of(List<SqliteValue> key, List<SqliteValue> values) {
+    if (!LargeValue.among(values).isEmpty()) {
+      HashStream128 hash = stream();
+      key.forEach(value -> append(value, hash));
+      IntStream.of(order).forEach(column -> append(values.get(column), hash));
+      return hash.get();
+    }
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     for (SqliteValue value : key) {
       append(value, out);

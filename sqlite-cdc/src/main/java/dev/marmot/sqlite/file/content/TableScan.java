@@ -3,15 +3,15 @@ package dev.marmot.sqlite.file.content;
 import com.dynatrace.hash4j.hashing.HashStream128;
 import com.dynatrace.hash4j.hashing.HashValue128;
 import dev.marmot.sqlite.SqliteValue;
-import dev.marmot.sqlite.file.db.CastQuery;
 import dev.marmot.sqlite.file.db.Query;
+import dev.marmot.sqlite.file.table.ColumnSlices;
 import dev.marmot.sqlite.file.table.RowReader;
 import dev.marmot.sqlite.file.table.RowReader.StoredRow;
-import dev.marmot.sqlite.schema.Sql;
+import dev.marmot.sqlite.file.values.Slices;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.List;
+import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
@@ -20,12 +20,10 @@ import java.util.function.Predicate;
  */
 public final class TableScan implements AutoCloseable {
   static final int SLICE_BYTES = 1 << 20;
-  private static final int MOST_SLICE_BYTES = 16 << 20;
-  private static final int FEW_SLICES = 16;
 
   private final Connection connection;
   private final TableSchema table;
-  private final int sliceBytes;
+  private final ColumnSlices slices;
   private final RowReader reader;
   private final RowHash rowHash;
 
@@ -36,8 +34,8 @@ public final class TableScan implements AutoCloseable {
   public TableScan(Connection connection, TableSchema table, int sliceBytes) {
     this.connection = connection;
     this.table = table;
-    this.sliceBytes = sliceBytes;
-    this.reader = new RowReader(connection, table, sliceBytes);
+    this.slices = new ColumnSlices(connection, table);
+    this.reader = RowReader.upTo(connection, table, sliceBytes);
     this.rowHash = new RowHash(table);
   }
 
@@ -65,7 +63,9 @@ public final class TableScan implements AutoCloseable {
   }
 
   HashValue128 hash(StoredRow row) throws SQLException {
-    return row.whole() ? rowHash.of(row.key(), row.values()) : inSlices(row);
+    boolean whole =
+        row.values().size() == table.columns().size() && !row.key().contains(SqliteValue.Null.NULL);
+    return whole ? rowHash.of(row.key(), row.values()) : inSlices(row);
   }
 
   private HashValue128 inSlices(StoredRow row) throws SQLException {
@@ -80,59 +80,19 @@ public final class TableScan implements AutoCloseable {
   }
 
   private void append(StoredRow row, String name, HashStream128 hash) throws SQLException {
-    String column = "t." + Sql.quote(name);
-    boolean[] text = {false};
-    long[] bytes = {0};
-    query(
-        "SELECT typeof(%1$s)='text',CASE WHEN typeof(%1$s) IN ('text','blob') THEN octet_length(%1$s) ELSE -1 END"
-            .formatted(column),
-        "",
-        row,
-        found -> {
-          text[0] = found.number(0) != 0;
-          bytes[0] = found.number(1);
-        });
-    if (bytes[0] <= sliceBytes) {
-      query("SELECT " + column, "", row, v -> RowHash.append(v.values(0, 1).get(0), hash));
-      return;
-    }
-    RowHash.appendLength(text[0], bytes[0], hash);
-    // SQLite loads the whole value, outside the heap, for each slice: few slices of a large one.
-    long slice = Math.max(sliceBytes, Math.min(MOST_SLICE_BYTES, bytes[0] / FEW_SLICES));
-    query(
-        ("WITH RECURSIVE __marmot_s(__marmot_i) AS (SELECT 1 UNION ALL SELECT __marmot_i+%2$d"
-                + " FROM __marmot_s WHERE __marmot_i+%2$d<=%3$d)"
-                + " SELECT substr(CAST(%1$s AS BLOB),__marmot_s.__marmot_i,%2$d)")
-            .formatted(column, slice, bytes[0]),
-        " CROSS JOIN __marmot_s",
-        row,
-        part -> hash.putBytes(part.bytes(0)));
-  }
-
-  private void query(String select, String join, StoredRow row, Query.RowAction action)
-      throws SQLException {
-    String from = select + " FROM main." + Sql.quote(table.name()) + " AS t" + join + " WHERE ";
-    List<SqliteValue> identity =
-        switch (table.keyKind()) {
-          case DECLARED -> List.of(new SqliteValue.Int(row.rowid()));
-          case ROWID, ROWID_ALIAS, WITHOUT_ROWID -> row.key();
-        };
-    try (CastQuery query =
-        new CastQuery(
-            connection,
-            p ->
-                from
-                    + switch (table.keyKind()) {
-                      case DECLARED -> "t." + Sql.quote(table.rowidName().orElseThrow()) + "=?1";
-                      case ROWID, ROWID_ALIAS, WITHOUT_ROWID -> RowReader.keyCondition(table, p);
-                    })) {
-      query.bind(identity).forEach(action);
+    Optional<Slices> value = slices.of(row, name);
+    if (value.isEmpty()) {
+      RowHash.append(slices.value(row, name), hash);
+    } else {
+      RowHash.appendLength(value.get().text(), value.get().length(), hash);
+      value.get().source().forEach(hash::putBytes);
     }
   }
 
   @Override
   public void close() throws SQLException {
     reader.close();
+    slices.close();
   }
 
   /** Looks at one row. */

@@ -1,13 +1,16 @@
 package dev.marmot.sqlite.file.db;
 
+import dev.marmot.sqlite.LargeValue;
 import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.file.values.AssembledValue;
+import dev.marmot.sqlite.file.values.ValueBytes;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.BitSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,8 +27,8 @@ public final class CastQuery implements AutoCloseable {
 
   private final Connection connection;
   private final Template template;
-  private final Map<BitSet, Query> forms = new LinkedHashMap<>(8, 0.75f, true);
-  private BitSet lastKinds = new BitSet();
+  private final Map<Kinds, Query> forms = new LinkedHashMap<>(8, 0.75f, true);
+  private Kinds lastKinds = new Kinds(List.of());
   private @Nullable Query last;
 
   public CastQuery(Connection connection, Template template) {
@@ -34,7 +37,8 @@ public final class CastQuery implements AutoCloseable {
   }
 
   /** The form that fits the values, with parameters 1.. bound to them. */
-  public Query bind(List<SqliteValue> values) throws SQLException {
+  public Query bind(List<SqliteValue> given) throws SQLException {
+    List<SqliteValue> values = ValueBytes.inMemory(given, ValueBytes.MAX_ROW_BYTES);
     Query query = last;
     if (query == null || !fits(values)) {
       query = form(values);
@@ -48,27 +52,39 @@ public final class CastQuery implements AutoCloseable {
   private boolean fits(List<SqliteValue> values) {
     for (int i = 0, count = values.size(); i < count; i++) {
       SqliteValue value = values.get(i);
-      if (value != SqliteValue.Null.NULL
-          && (lastKinds.get(2 * i) != value instanceof SqliteValue.Text
-              || lastKinds.get(2 * i + 1) != value instanceof SqliteValue.Blob)) {
+      if (kind(value, lastKinds, i) != lastKinds.at(i)) {
         return false;
       }
     }
     return true;
   }
 
-  private Query form(List<SqliteValue> values) throws SQLException {
-    BitSet kinds = new BitSet();
-    for (int i = 0; i < values.size(); i++) {
-      SqliteValue value = values.get(i);
-      boolean any = value instanceof SqliteValue.Null;
-      kinds.set(2 * i, any ? lastKinds.get(2 * i) : value instanceof SqliteValue.Text);
-      kinds.set(2 * i + 1, any ? lastKinds.get(2 * i + 1) : value instanceof SqliteValue.Blob);
+  /** NULL fits the last form, unless that assembles the value. */
+  private static Kind kind(SqliteValue value, Kinds last, int place) {
+    if (value instanceof SqliteValue.Int || value instanceof SqliteValue.Real) {
+      return Kind.NUMBER;
+    } else if (value instanceof SqliteValue.Text) {
+      return Kind.TEXT;
+    } else if (value instanceof LargeValue large) {
+      return large.text() ? Kind.LARGE_TEXT : Kind.LARGE_BLOB;
     }
+    return value instanceof SqliteValue.Blob || last.at(place).isLarge()
+        ? Kind.BLOB
+        : last.at(place);
+  }
+
+  private Query form(List<SqliteValue> values) throws SQLException {
+    Kinds kinds =
+        new Kinds(
+            IntStream.range(0, values.size())
+                .mapToObj(i -> kind(values.get(i), lastKinds, i))
+                .toList());
     Query query = forms.get(kinds);
     if (query == null) {
       evict();
-      query = new Query(connection, template.sql(new Parameters(kinds)));
+      String assembled =
+          kinds.all().stream().anyMatch(Kind::isLarge) ? AssembledValue.sql(connection) : "";
+      query = new Query(connection, template.sql(new Parameters(kinds, assembled)));
       forms.put(kinds, query);
     }
     lastKinds = kinds;
@@ -94,6 +110,24 @@ public final class CastQuery implements AutoCloseable {
     last = null;
   }
 
+  private enum Kind {
+    NUMBER,
+    TEXT,
+    BLOB,
+    LARGE_TEXT,
+    LARGE_BLOB;
+
+    boolean isLarge() {
+      return this == LARGE_TEXT || this == LARGE_BLOB;
+    }
+  }
+
+  private record Kinds(List<Kind> all) {
+    Kind at(int place) {
+      return place < all.size() ? all.get(place) : Kind.NUMBER;
+    }
+  }
+
   /** The statement's text, given the text of each parameter (numbered from 1). */
   public interface Template {
     String sql(Parameters parameters);
@@ -101,24 +135,28 @@ public final class CastQuery implements AutoCloseable {
 
   /** What stands for each parameter, numbered from 1. Immutable. */
   public static final class Parameters {
-    private final BitSet kinds;
+    private final Kinds kinds;
+    private final String assembled;
 
-    private Parameters(BitSet kinds) {
+    private Parameters(Kinds kinds, String assembled) {
       this.kinds = kinds;
+      this.assembled = assembled;
     }
 
     public String at(int parameter) {
-      return isText(parameter) ? "CAST(?" + parameter + " AS TEXT)" : "?" + parameter;
+      String bytes =
+          kinds.at(parameter - 1).isLarge() ? assembled.formatted(parameter) : "?" + parameter;
+      return isText(parameter) ? "CAST(" + bytes + " AS TEXT)" : bytes;
     }
 
     /** Whether the value is text (or NULL). */
     public boolean isText(int parameter) {
-      return kinds.get(2 * (parameter - 1));
+      return kinds.at(parameter - 1) == Kind.TEXT || kinds.at(parameter - 1) == Kind.LARGE_TEXT;
     }
 
     /** Whether the value is a blob (or NULL). */
     public boolean isBlob(int parameter) {
-      return kinds.get(2 * (parameter - 1) + 1);
+      return kinds.at(parameter - 1) == Kind.BLOB || kinds.at(parameter - 1) == Kind.LARGE_BLOB;
     }
   }
 }

@@ -53,9 +53,6 @@ public enum OwnTable {
       "tbl TEXT, k BLOB, origin INTEGER, reason TEXT, time INTEGER, image BLOB,"
           + " PRIMARY KEY(tbl, k)"),
 
-  /** Rows of this file that are too large to be sent. */
-  HELD_BACK("tbl INTEGER, k BLOB, seq INTEGER, bytes INTEGER, time INTEGER, PRIMARY KEY(tbl, k)"),
-
   /** What is known of the file's schema: the numbers of its header then, and all texts. One row. */
   SCHEMA(
       "id INTEGER PRIMARY KEY, cookie INTEGER, user_version INTEGER, application_id INTEGER,"

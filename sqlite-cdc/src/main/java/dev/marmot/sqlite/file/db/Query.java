@@ -1,6 +1,8 @@
 package dev.marmot.sqlite.file.db;
 
+import dev.marmot.sqlite.LargeValue;
 import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.file.values.AssembledValue;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
@@ -99,6 +101,9 @@ public final class Query implements AutoCloseable {
     }
     if (value instanceof SqliteValue.Text text) {
       return set(parameter, text.bytes());
+    }
+    if (value instanceof LargeValue large) {
+      return set(parameter, AssembledValue.parameter(large));
     }
     return set(parameter, value instanceof SqliteValue.Blob blob ? blob.bytes() : null);
   }

@@ -1,6 +1,7 @@
 package dev.marmot.sqlite.file.document;
 
 import com.dynatrace.hash4j.hashing.HashStream64;
+import dev.marmot.sqlite.LargeValue;
 import dev.marmot.sqlite.SqliteValue;
 
 /** Hashes a value with its storage class. Files store the result, so it must not change. Pure. */
@@ -16,6 +17,8 @@ public final class ValueHash {
       hash.putInt(3).putByteArray(text.bytes());
     } else if (value instanceof SqliteValue.Blob blob) {
       hash.putInt(4).putByteArray(blob.bytes());
+    } else if (value instanceof LargeValue large) {
+      hash.putInt(5).putByteArray(large.reference());
     } else {
       hash.putInt(0);
     }

@@ -6,6 +6,8 @@ import dev.marmot.sqlite.file.db.OwnTable;
 import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.db.Statements;
 import dev.marmot.sqlite.file.db.Waiting;
+import dev.marmot.sqlite.file.values.StoredReferences;
+import dev.marmot.sqlite.file.values.ValueFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -162,9 +164,21 @@ public final class ConflictArchive {
             .bind(8, row.timeMillis())
             .bind(9, row.image())
             .update();
+        StoredReferences.carry(connection, StoredReferences.in(row.image()));
       }
     }
     return id;
+  }
+
+  /** Gives this node the large values of the file that has an entry. */
+  public void unload(long id, ValueFiles values) throws IOException, SQLException {
+    for (Segment segment : segments()) {
+      if (segment.firstId() <= id && id < segment.nextId()) {
+        try (Connection connection = connect(segment.file())) {
+          StoredReferences.unload(connection, values);
+        }
+      }
+    }
   }
 
   /** The entries that no file has. */

@@ -3,6 +3,7 @@ package dev.marmot.sqlite.file.kept;
 import dev.marmot.sqlite.ConflictHead;
 import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.db.Statements;
+import dev.marmot.sqlite.file.values.StoredReferences;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -83,10 +84,13 @@ public final class ConflictEviction {
 
   /** The oldest large entries that exceed their limit; empty if there are none. Reads the table. */
   public static List<ConflictRow> nextLarge(Connection connection) throws SQLException {
-    String large = "WHERE length(image)>" + LARGE;
+    String named = StoredReferences.ANY.formatted("image");
+    String large = "WHERE (length(image)>%d OR %s)".formatted(LARGE, named);
+    // An entry that names a large value exceeds the limit by itself.
+    String bytes = "total(iif(%s,%d,length(image)))".formatted(named, 2 * MAX_LARGE_BYTES);
     long excess =
         Statements.number(
-                connection, "SELECT total(length(image)) FROM main.__marmot_conflict " + large)
+                connection, "SELECT %s FROM main.__marmot_conflict %s".formatted(bytes, large))
             - MAX_LARGE_BYTES;
     return excess <= 0
         ? List.of()
@@ -111,7 +115,7 @@ public final class ConflictEviction {
               row -> {
                 byte[] image = row.bytes(8);
                 rows.add(new ConflictRow(ConflictLog.head(row), row.number(7), image));
-                bytes[0] += image.length;
+                bytes[0] += StoredReferences.in(image).isEmpty() ? image.length : maxBytes;
                 return bytes[0] < maxBytes;
               });
     }

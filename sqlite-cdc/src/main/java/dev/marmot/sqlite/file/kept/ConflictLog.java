@@ -7,6 +7,7 @@ import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.RowPatches;
 import dev.marmot.sqlite.file.codec.ChangeSetCodec;
+import dev.marmot.sqlite.file.codec.Slicer;
 import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.schema.Sql;
 import java.sql.Connection;
@@ -253,8 +254,8 @@ public final class ConflictLog implements AutoCloseable {
   }
 
   private byte[] stored(Conflict conflict) {
-    byte[] images = Images.bytes(LostValues.of(conflict).images());
-    addedBytes += images.length;
+    byte[] images = Images.withValues(LostValues.of(conflict).images());
+    addedBytes += Slicer.allBytes(conflict.losing());
     return images;
   }
 

@@ -170,7 +170,7 @@ public final class HeldRows implements AutoCloseable {
         .bind(3, origin)
         .bind(4, reason)
         .bind(5, clock.millis())
-        .bind(6, Images.bytes(image))
+        .bind(6, Images.withValues(List.of(image)))
         .updateOnce();
   }
 

@@ -4,6 +4,7 @@ import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.RowKey;
 import dev.marmot.sqlite.file.codec.ChangeSetCodec;
 import dev.marmot.sqlite.file.db.Query;
+import dev.marmot.sqlite.file.values.ValueBytes;
 import dev.marmot.sqlite.schema.Sql;
 import java.util.List;
 
@@ -17,6 +18,12 @@ public final class Images {
 
   static byte[] bytes(List<RowImage> images) {
     return ChangeSetCodec.encode(images);
+  }
+
+  /** For rows that outlast the files of their large values, as far as they fit the heap. */
+  static byte[] withValues(List<RowImage> images) {
+    return bytes(
+        images.stream().map(it -> ValueBytes.inMemory(it, ValueBytes.MAX_ROW_BYTES)).toList());
   }
 
   public static RowImage of(byte[] bytes) {

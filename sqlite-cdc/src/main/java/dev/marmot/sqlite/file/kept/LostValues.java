@@ -2,9 +2,11 @@ package dev.marmot.sqlite.file.kept;
 
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.Edit;
+import dev.marmot.sqlite.LargeValue;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.TableShape;
+import dev.marmot.sqlite.file.codec.Slicer;
 import java.util.List;
 import java.util.stream.IntStream;
 
@@ -65,7 +67,6 @@ final class LostValues {
   }
 
   private static boolean isLarge(SqliteValue value) {
-    return (value instanceof SqliteValue.Text text && text.bytes().length > ConflictEviction.LARGE)
-        || (value instanceof SqliteValue.Blob blob && blob.bytes().length > ConflictEviction.LARGE);
+    return value instanceof LargeValue || Slicer.bytes(value) > ConflictEviction.LARGE;
   }
 }

@@ -1,11 +1,14 @@
 package dev.marmot.sqlite.file.table;
 
+import dev.marmot.sqlite.LargeValue;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.TableShape;
 import dev.marmot.sqlite.file.db.CastQuery;
 import dev.marmot.sqlite.file.db.CastQuery.Parameters;
 import dev.marmot.sqlite.file.db.Query;
+import dev.marmot.sqlite.file.values.LargeValues;
+import dev.marmot.sqlite.file.values.Slices;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.schema.TableSchema.KeyColumn;
@@ -14,6 +17,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -26,31 +30,50 @@ public final class RowReader implements AutoCloseable {
    */
   public static final int MOST_KEY_BYTES = 1 << 20;
 
+  /** The values that a row has with it take about so much at most. */
+  private static final int MAX_INLINE_ROW_BYTES = 4 << 20;
+
   private final TableSchema schema;
-  private final long mostBytes;
+  private final long inlineBytes;
+  private final Optional<LargeValues> large;
+  private final ColumnSlices slices;
   private final int keys;
   private final CastQuery find;
   private final CastQuery logged;
   private final CastQuery range;
 
-  /**
-   * @param mostBytes rows with more bytes are not read: only their key and their size are known
-   */
-  public RowReader(Connection connection, TableSchema schema, long mostBytes) {
+  public RowReader(Connection connection, TableSchema schema, LargeValues large) {
+    this(
+        connection,
+        schema,
+        Math.clamp(
+            MAX_INLINE_ROW_BYTES / Math.max(1, schema.columns().size()),
+            LargeValue.MIN_INLINE_BYTES,
+            LargeValue.MAX_INLINE_BYTES),
+        Optional.of(large));
+  }
+
+  private RowReader(
+      Connection connection, TableSchema schema, long inlineBytes, Optional<LargeValues> large) {
     this.schema = schema;
-    this.mostBytes = mostBytes;
+    this.inlineBytes = inlineBytes;
+    this.large = large;
+    this.slices = new ColumnSlices(connection, schema);
     this.keys = keyArity(schema);
-    this.find =
-        new CastQuery(
-            connection, p -> selectAll(schema, mostBytes) + " WHERE " + keyCondition(schema, p));
-    this.logged = new CastQuery(connection, p -> selectLogged(schema, mostBytes));
+    this.find = new CastQuery(connection, p -> selectAll() + " WHERE " + keyCondition(schema, p));
+    this.logged = new CastQuery(connection, p -> selectLogged(schema, inlineBytes));
     this.range =
         new CastQuery(
             connection,
             p ->
-                selectAll(schema, mostBytes)
+                selectAll()
                     + " WHERE %1$s BETWEEN ?1 AND ?2 ORDER BY %1$s"
                         .formatted(column(schema, keyNames(schema).get(0))));
+  }
+
+  /** A reader that gives only the key of a row with more bytes. */
+  public static RowReader upTo(Connection connection, TableSchema schema, long mostBytes) {
+    return new RowReader(connection, schema, mostBytes, Optional.empty());
   }
 
   /** How many values identify a row. */
@@ -60,16 +83,7 @@ public final class RowReader implements AutoCloseable {
 
   /** The rows of a table as {@link #read} wants them. */
   public String selectAll() {
-    return selectAll(schema, mostBytes);
-  }
-
-  /**
-   * The text that reads the key, the other columns, the row's size, and the rowid where it is not
-   * the key. SQLite tells the size of a value without reading it, and so does not even load what is
-   * too large.
-   */
-  private static String selectAll(TableSchema schema, long mostBytes) {
-    return "SELECT " + columns(schema, mostBytes) + " FROM main." + Sql.quote(schema.name());
+    return "SELECT " + columns(schema, inlineBytes) + " FROM main." + Sql.quote(schema.name());
   }
 
   /**
@@ -100,6 +114,10 @@ public final class RowReader implements AutoCloseable {
     return String.join(" AND ", terms);
   }
 
+  /**
+   * The key, the other columns, the row's size, and the rowid where it is not the key. SQLite tells
+   * the size of a value without reading it, and so does not even load a large one.
+   */
   private static String columns(TableSchema schema, long mostBytes) {
     List<String> columns = new ArrayList<>();
     boolean rowidKey = schema.keyKind() == KeyKind.ROWID || schema.keyKind() == KeyKind.ROWID_ALIAS;
@@ -225,9 +243,24 @@ public final class RowReader implements AutoCloseable {
     int columns = schema.columns().size();
     long rowid = schema.keyKind() == KeyKind.DECLARED ? row.number(keys + columns + 1) : 0;
     List<SqliteValue> key = row.values(0, keys);
-    return bytes > mostBytes
-        ? new StoredRow(key, List.of(), rowid, bytes)
-        : new StoredRow(key, row.values(keys, columns), rowid, 0);
+    if (bytes <= inlineBytes) {
+      return new StoredRow(key, row.values(keys, columns), rowid);
+    }
+    StoredRow identity = new StoredRow(key, List.of(), rowid);
+    if (large.isEmpty()) {
+      return identity;
+    }
+    List<SqliteValue> values = new ArrayList<>(row.values(keys, columns));
+    for (int i = 0; i < columns; i++) {
+      Optional<Slices> value =
+          values.get(i) == SqliteValue.Null.NULL
+              ? slices.of(identity, schema.columns().get(i))
+              : Optional.empty();
+      if (value.isPresent()) {
+        values.set(i, large.get().read(value.get()));
+      }
+    }
+    return new StoredRow(key, List.copyOf(values), rowid);
   }
 
   @Override
@@ -235,28 +268,17 @@ public final class RowReader implements AutoCloseable {
     find.close();
     logged.close();
     range.close();
+    slices.close();
   }
 
-  /**
-   * A row as it stands in the table; the rowid only where it is not the key. Immutable.
-   *
-   * @param tooLarge its size in bytes when that is why its values were not read; else 0
-   */
-  public record StoredRow(
-      List<SqliteValue> key, List<SqliteValue> values, long rowid, long tooLarge) {
-    StoredRow(List<SqliteValue> key, List<SqliteValue> values, long rowid) {
-      this(key, values, rowid, 0);
-    }
-
-    /** Whether the values are here. */
-    public boolean whole() {
-      return tooLarge == 0;
-    }
-
-    /** The row as an image; of one that is too large only the key. */
+  /** A row as it stands in the table; the rowid only where it is not the key. Immutable. */
+  public record StoredRow(List<SqliteValue> key, List<SqliteValue> values, long rowid) {
+    /**
+     * The row as an image, which has only the key if the values were {@linkplain #upTo not read}.
+     */
     public RowImage image(TableShape shape, long keyHash) {
       TableShape known =
-          whole()
+          !values.isEmpty() || shape.columns().isEmpty()
               ? shape
               : new TableShape(
                   shape.table(), shape.rowidKey(), shape.keyColumns(), List.of(), shape.ids());

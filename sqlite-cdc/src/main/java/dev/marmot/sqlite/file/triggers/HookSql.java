@@ -30,9 +30,6 @@ public final class HookSql {
   /** Added to a table's number in the change log: Marmot sends the row, no application wrote it. */
   public static final long RESENT = 1L << 40;
 
-  /** The same where the row is not sent, but that there is none: it is too large. */
-  public static final long WITHDRAWN = 1L << 41;
-
   /** The same where a write collided with the row: it is a delete only if the row is gone. */
   public static final long POSSIBLE = 1L << 42;
 

@@ -7,6 +7,8 @@ import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.apply.merge.DeclaredReference;
 import dev.marmot.sqlite.file.codec.ChangeSetCodec;
+import dev.marmot.sqlite.file.values.LargeValues;
+import dev.marmot.sqlite.file.values.ValueBytes;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
@@ -34,13 +36,14 @@ final class ConflictComparison {
   /** The folded names of the columns that a restore writes into a row that is there. */
   private final List<String> written;
 
-  ConflictComparison(Connection connection, DatabaseSchema schema, Conflict entry, long maxRowBytes)
+  ConflictComparison(
+      Connection connection, DatabaseSchema schema, Conflict entry, LargeValues large)
       throws SQLException {
     this.connection = connection;
     this.schema = schema;
     this.entry = entry;
     this.losing = entry.losing();
-    this.present = LosingRows.present(connection, schema, losing, maxRowBytes);
+    this.present = LosingRows.present(connection, schema, losing, large);
     List<String> lost = LosingRows.lostColumns(entry);
     this.written =
         (lost.isEmpty() ? losing.shape().columns() : lost).stream().map(Sql::fold).toList();
@@ -98,8 +101,10 @@ final class ConflictComparison {
       return Optional.of("its table is gone or has another key; write its values with SQL");
     }
     List<String> columns = table.get().columns();
-    if (present.filter(row -> row.values().size() < columns.size()).isPresent()) {
-      return Optional.of(tooLarge(losing.table()));
+
+    if (!ValueBytes.exist(losing)) {
+      return Optional.of(
+          "this node lacks a large value of the row; restore it on node " + entry.losingOrigin());
     }
     if (losing.tombstone()) {
       return present.isEmpty()
@@ -159,10 +164,5 @@ final class ConflictComparison {
   private Optional<String> children() throws SQLException {
     return Optional.of(String.join(", ", LosingRows.referencing(connection, schema, losing)))
         .filter(tables -> !tables.isEmpty());
-  }
-
-  static String tooLarge(String table) {
-    return "it would replace a row of table %s that exceeds --max-row-bytes, which the conflict log cannot keep; write its values with SQL"
-        .formatted(table);
   }
 }

@@ -66,7 +66,7 @@ public final class ConflictRestore {
             "read the row",
             (in, schema) -> {
               ConflictComparison check =
-                  new ConflictComparison(in, schema, entry, options.maxRowBytes());
+                  new ConflictComparison(in, schema, entry, options.largeValues());
               return new Preview(check.present(), check.version(), check.obstacle());
             });
   }
@@ -81,7 +81,7 @@ public final class ConflictRestore {
     StatusSide.TableRead<Optional<RowImage>> write =
         (in, schema) -> {
           ConflictComparison check =
-              new ConflictComparison(in, schema, entry, options.maxRowBytes());
+              new ConflictComparison(in, schema, entry, options.largeValues());
           if (version.isPresent() && !version.get().equals(check.version())) {
             throw new IllegalArgumentException(
                 "the row has changed since it was shown, so nothing was written; look at its current values, and then decide again");

@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.machine.store;
 
+import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.ConflictHead;
 import dev.marmot.sqlite.LoggedConflict;
 import dev.marmot.sqlite.file.bookkeeping.StoreOptions;
@@ -14,6 +15,7 @@ import dev.marmot.sqlite.file.kept.ConflictEviction.Mark;
 import dev.marmot.sqlite.file.kept.ConflictLog;
 import dev.marmot.sqlite.file.kept.ConflictRow;
 import dev.marmot.sqlite.file.kept.ConflictTally;
+import dev.marmot.sqlite.file.values.ValueBytes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -251,11 +253,26 @@ public final class ConflictRetention {
     try {
       archive.forEach(id, newestFirst, visitor);
     } catch (IOException | SQLException e) {
-      throw new SqliteReplicationException(
-          "cannot read the conflict archive %s: %s; move a damaged file away"
-              .formatted(archive.directory(), e.getMessage()),
-          e);
+      throw unreadable(e);
     }
+  }
+
+  /** Has the bytes of an archived entry's large values ready for its restore. */
+  synchronized void unload(long id, Conflict entry) {
+    try {
+      if (!ValueBytes.exist(entry.losing()) && options.valueFiles().isPresent()) {
+        archive.unload(id, options.valueFiles().get());
+      }
+    } catch (IOException | SQLException e) {
+      throw unreadable(e);
+    }
+  }
+
+  private SqliteReplicationException unreadable(Exception e) {
+    return new SqliteReplicationException(
+        "cannot read the conflict archive %s: %s; move a damaged file away"
+            .formatted(archive.directory(), e.getMessage()),
+        e);
   }
 
   RemovalReview removedRows() {

@@ -2,7 +2,6 @@ package dev.marmot.sqlite.machine.store;
 
 import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.ConflictHead;
-import dev.marmot.sqlite.HeldBackRow;
 import dev.marmot.sqlite.HeldRow;
 import dev.marmot.sqlite.KeptCounts;
 import dev.marmot.sqlite.LoggedConflict;
@@ -123,7 +122,9 @@ public final class KeptView {
   /** The row that is in the place of one that lost; empty when none is. */
   public Optional<RowImage> present(RowImage losing) {
     return status()
-        .withSchema("read the row", (in, schema) -> LosingRows.present(in, schema, losing));
+        .withSchema(
+            "read the row",
+            (in, schema) -> LosingRows.present(in, schema, losing, options.largeValues()));
   }
 
   /** Whether another row has a UNIQUE value of one that lost. */
@@ -138,6 +139,7 @@ public final class KeptView {
     Predicate<LoggedConflict> first = entry -> entry.id() == id && !found.add(entry.conflict());
     if (archived) {
       archivedConflicts(id - 1, first);
+      found.forEach(entry -> retention.orElseThrow().unload(id, entry));
     } else {
       conflicts(id - 1, first);
     }
@@ -217,10 +219,5 @@ public final class KeptView {
   /** Held rows with a larger id, oldest first; as {@link #conflicts}. */
   public void held(long after, Predicate<HeldRow> goOn) {
     status().walk("read the rejected rows", c -> HeldRows.forEach(c, after, goOn));
-  }
-
-  /** The rows of this file that are too large to be sent, largest first, at most some hundreds. */
-  public List<HeldBackRow> notSent() {
-    return file.sides().capture().heldBack() == 0 ? List.of() : status().heldBack();
   }
 }

@@ -26,8 +26,10 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * What only Marmot's tables in a stopped node's file record about the application's rows. Confined
@@ -35,6 +37,9 @@ import java.util.Map;
  */
 public final class Leftovers {
   private static final Duration LOCK_WAIT = Duration.ofSeconds(5);
+
+  /** Up to format 6, it names the change log rows of the rows that were too large to be sent. */
+  public static final String OVERSIZED = "__marmot_held_back";
 
   private Leftovers() {}
 
@@ -85,7 +90,7 @@ public final class Leftovers {
               return true;
             });
       }
-      if (!OwnTable.HELD_BACK.exists(file)) {
+      if (!OwnTable.HIDDEN.exists(file)) {
         unsentOfFormatOne(file, visitor);
         return;
       }
@@ -115,8 +120,16 @@ public final class Leftovers {
             }
             return true;
           };
-      log.heldBack((seq, id, row) -> seq <= sent && tell.visit(seq, id, row));
-      log.tail(sent, tell);
+      Set<Long> oversized = new HashSet<>();
+      if (Statements.number(file, "SELECT 1 FROM main.sqlite_schema WHERE name='" + OVERSIZED + "'")
+          != 0) {
+        try (Query seqs = new Query(file, "SELECT seq FROM main." + OVERSIZED)) {
+          seqs.forEach(row -> oversized.add(row.number(0)));
+        }
+      }
+      log.tail(
+          0,
+          (seq, id, row) -> (seq <= sent && !oversized.contains(seq)) || tell.visit(seq, id, row));
     }
   }
 

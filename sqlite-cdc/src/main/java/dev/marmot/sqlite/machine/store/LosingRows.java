@@ -9,6 +9,7 @@ import dev.marmot.sqlite.file.db.CastQuery;
 import dev.marmot.sqlite.file.db.SqliteReplicationException;
 import dev.marmot.sqlite.file.table.RowReader;
 import dev.marmot.sqlite.file.table.RowReader.StoredRow;
+import dev.marmot.sqlite.file.values.LargeValues;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
@@ -24,7 +25,6 @@ import java.util.stream.IntStream;
 
 /** Rows of the conflict log: what is in their place now, and how they get it back. Stateless. */
 final class LosingRows {
-  private static final long MOST_BYTES = 1 << 20;
 
   /** An entry of these reasons names columns only if its row has stayed. */
   private static final Set<Conflict.Reason> ROW_STAYS =
@@ -40,20 +40,14 @@ final class LosingRows {
   }
 
   /** The row under the same key; empty when there is none, or no such table. */
-  static Optional<RowImage> present(Connection connection, DatabaseSchema schema, RowImage losing)
-      throws SQLException {
-    return present(connection, schema, losing, MOST_BYTES);
-  }
-
-  /** The same; of a row with more bytes, only the key. */
   static Optional<RowImage> present(
-      Connection connection, DatabaseSchema schema, RowImage losing, long mostBytes)
+      Connection connection, DatabaseSchema schema, RowImage losing, LargeValues large)
       throws SQLException {
     Optional<TableSchema> table = table(schema, losing);
     if (table.isEmpty()) {
       return Optional.empty();
     }
-    try (RowReader reader = new RowReader(connection, table.get(), mostBytes)) {
+    try (RowReader reader = new RowReader(connection, table.get(), large)) {
       StoredRow row = reader.find(losing.key());
       return Optional.ofNullable(row).map(found -> found.image(table.get().shape(), 0));
     }
@@ -62,7 +56,8 @@ final class LosingRows {
   /** Whether the row's table is there, and has no row under its key. */
   static boolean isMissing(Connection connection, DatabaseSchema schema, RowImage losing)
       throws SQLException {
-    return table(schema, losing).isPresent() && present(connection, schema, losing).isEmpty();
+    return table(schema, losing).isPresent()
+        && present(connection, schema, losing, LargeValues.COMPARED).isEmpty();
   }
 
   /** Whether a row under another key has one of its UNIQUE values. */

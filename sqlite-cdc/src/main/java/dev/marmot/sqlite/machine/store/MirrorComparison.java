@@ -28,6 +28,7 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the writes that no trigger has seen, by comparing the file with its mirror
@@ -195,17 +196,12 @@ public final class MirrorComparison {
             local.find(
                 table.getKey(),
                 table.getValue(),
-                options.maxRowBytes(),
                 row -> {
                   if (!undecided.contains(row.keyHash())) {
-                    RowImage right =
+                    compare(
+                        row,
                         ordered.beforeImage(
-                            table.getKey().identity(), row.keyOnly(), local.state().position());
-                    if (right != null
-                        && !(right.tombstone() && row.tombstone())
-                        && !right.sameContent(row)) {
-                      found.add(new Found(row.keyOnly(), BlobWrites.explain(row, right)));
-                    }
+                            table.getKey().identity(), row.keyOnly(), local.state().position()));
                   }
                 });
           }
@@ -215,6 +211,12 @@ public final class MirrorComparison {
       count = 0;
       if (found.size() >= MOST_FOUND) {
         report();
+      }
+    }
+
+    private void compare(RowImage row, @Nullable RowImage right) {
+      if (right != null && !(right.tombstone() && row.tombstone()) && !right.sameContent(row)) {
+        found.add(new Found(row.keyOnly(), BlobWrites.explain(row, right)));
       }
     }
 

@@ -12,6 +12,7 @@ import dev.marmot.sqlite.file.kept.ConflictLog;
 import dev.marmot.sqlite.file.table.RowReader;
 import dev.marmot.sqlite.file.table.RowReader.StoredRow;
 import dev.marmot.sqlite.file.triggers.Hooks;
+import dev.marmot.sqlite.file.values.LargeValues;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.security.SecureRandom;
@@ -53,7 +54,6 @@ final class ReplacedRows {
    *
    * @param committed sees the file without the transaction
    * @param restored its table may be a virtual one, whose writes the change log misses
-   * @throws IllegalArgumentException if a replaced row is too large to be logged
    */
   List<Long> log(Connection committed, RowImage restored, int self, long position)
       throws SQLException {
@@ -62,8 +62,8 @@ final class ReplacedRows {
       for (Map.Entry<TableSchema, Set<List<SqliteValue>>> touched : touched(restored).entrySet()) {
         TableSchema table = touched.getKey();
         Set<List<SqliteValue>> seen = new HashSet<>(); // a collation allows several spellings
-        try (RowReader before = new RowReader(committed, table, options.maxRowBytes());
-            RowReader after = new RowReader(writer, table, Long.MAX_VALUE)) {
+        try (RowReader before = new RowReader(committed, table, options.largeValues());
+            RowReader after = new RowReader(writer, table, LargeValues.COMPARED)) {
           for (List<SqliteValue> key : touched.getValue()) {
             StoredRow former = before.find(key);
             if (former == null || !seen.add(former.key())) {
@@ -106,9 +106,7 @@ final class ReplacedRows {
 
   /** The random key hash keeps the entry's identity apart from that of every other entry. */
   private RowImage image(TableSchema table, StoredRow row) {
-    if (!row.whole()) {
-      throw new IllegalArgumentException(ConflictComparison.tooLarge(table.name()));
-    }
+
     return row.image(table.shape(), identities.nextLong());
   }
 

@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.machine.store;
 
+import com.google.common.hash.HashCode;
 import dev.marmot.sqlite.CaptureLimits;
 import dev.marmot.sqlite.CapturedChanges;
 import dev.marmot.sqlite.FileFaults;
@@ -20,7 +21,8 @@ import dev.marmot.sqlite.apply.snapshot.CopyKind;
 import dev.marmot.sqlite.apply.snapshot.SqliteSnapshot;
 import dev.marmot.sqlite.apply.snapshot.StagedReplica;
 import dev.marmot.sqlite.capture.CommitWatch;
-import dev.marmot.sqlite.capture.OversizedWrite;
+import dev.marmot.sqlite.capture.patch.MergePolicy;
+import dev.marmot.sqlite.capture.patch.PolicyRule;
 import dev.marmot.sqlite.capture.watch.FileStamp;
 import dev.marmot.sqlite.file.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.file.bookkeeping.ChangeLog;
@@ -29,10 +31,13 @@ import dev.marmot.sqlite.file.bookkeeping.SetBackCheck;
 import dev.marmot.sqlite.file.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.file.content.Reading;
 import dev.marmot.sqlite.file.db.SqliteReplicationException;
+import dev.marmot.sqlite.file.db.Statements;
+import dev.marmot.sqlite.file.db.Waiting;
 import dev.marmot.sqlite.file.settings.ClusterSettings;
 import dev.marmot.sqlite.file.triggers.Hooks;
 import dev.marmot.sqlite.file.triggers.KeyBlocks;
 import dev.marmot.sqlite.file.triggers.StandbyTrigger;
+import dev.marmot.sqlite.file.values.StoredReferences;
 import dev.marmot.sqlite.machine.ReplicaStore;
 import dev.marmot.sqlite.migration.apply.SchemaTarget;
 import java.io.IOException;
@@ -45,8 +50,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -145,11 +150,6 @@ public final class SqliteReplicaStore implements ReplicaStore {
   @Override
   public StagedReplica stage() {
     return file.get().stage(CopyKind.SNAPSHOT);
-  }
-
-  @Override
-  public StagedReplica stageWithLargeRows() {
-    return file.get().stage(CopyKind.BACKUP);
   }
 
   @Override
@@ -394,13 +394,36 @@ public final class SqliteReplicaStore implements ReplicaStore {
   }
 
   @Override
-  public int heldBackRows() {
-    return sides().capture().heldBack();
+  public boolean revives(String table) {
+    MergePolicy policy = sides().beforeImages().policy();
+    return !policy.merges(table) || policy.says(PolicyRule.Kind.KEEP, table);
   }
 
-  /** The last one that a capture has met. Thread-safe. */
-  public Optional<OversizedWrite> lastOversizedWrite() {
-    return sides().capture().lastOversized();
+  /** The newest change log row whose large values a capture may have read. Thread-safe. */
+  public long capturedSeq() {
+    return sides().capture().seqFloor();
+  }
+
+  /**
+   * Visits the large values that the outbox, the mirror and the file name, and syncs the file. Any
+   * thread.
+   */
+  public void forEachLargeValue(Consumer<HashCode> visitor) {
+    // In the order in which rows move between them, so that none is missed on its way.
+    sides().beforeImages().mirror().forEachLargeValue(visitor);
+    sides()
+        .status()
+        .walk(
+            "read the large values",
+            in -> {
+              Statements.execute(in, "BEGIN");
+              try {
+                StoredReferences.forEach(in, visitor);
+              } finally {
+                Waiting.undo(in);
+              }
+            });
+    sync();
   }
 
   /** The rows and tables that are not excluded and do not replicate, each with its remedy. */
@@ -411,7 +434,7 @@ public final class SqliteReplicaStore implements ReplicaStore {
         .withSchema("list the tables", (_, schema) -> schema.unsupported())
         .forEach(table -> found.add(Warnings.unsupported(table)));
     sides().keylessRows().forEach(table -> found.add(Warnings.keyless(table)));
-    Warnings.heldBack(kept.notSent(), options.maxRowBytes(), found);
+
     return found;
   }
 
@@ -425,16 +448,6 @@ public final class SqliteReplicaStore implements ReplicaStore {
   /** The search for writes that no trigger has seen. */
   public MirrorComparison missedWrites() {
     return new MirrorComparison(file, options);
-  }
-
-  @Override
-  public Set<Long> heldBackKeys() {
-    return heldBackRows() == 0 ? Set.of() : sides().status().heldBackKeys();
-  }
-
-  @Override
-  public void withdraw(Set<Long> keyHashes) {
-    sides().status().withdraw(keyHashes);
   }
 
   /** What a ready node should tell besides: the application dropped Marmot's tables. */
@@ -505,7 +518,7 @@ public final class SqliteReplicaStore implements ReplicaStore {
 
   @Override
   public List<String> warnings() {
-    return sides().warnings(dropped(), kept.notSent(), options.maxRowBytes());
+    return sides().warnings(dropped());
   }
 
   @Override

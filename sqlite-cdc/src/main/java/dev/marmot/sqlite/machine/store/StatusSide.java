@@ -1,13 +1,10 @@
 package dev.marmot.sqlite.machine.store;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.marmot.sqlite.HeldBackRow;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.apply.snapshot.Adoption;
-import dev.marmot.sqlite.capture.HeldBack;
 import dev.marmot.sqlite.capture.Resend;
-import dev.marmot.sqlite.capture.Withdrawal;
 import dev.marmot.sqlite.capture.watch.FileWatch;
 import dev.marmot.sqlite.file.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.file.bookkeeping.KnownSchema;
@@ -26,7 +23,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * The connection for questions about the file, and for the small things that are written outside
@@ -121,10 +117,6 @@ final class StatusSide implements AutoCloseable {
         });
   }
 
-  List<HeldBackRow> heldBack() {
-    return read("read the rows that are too large", in -> HeldBack.list(in, schema.read(in)));
-  }
-
   /** Logs some keys as if the application had updated their rows, and others as a repair does. */
   void send(List<RowImage> updated, List<RowImage> repaired) {
     var unused =
@@ -150,26 +142,6 @@ final class StatusSide implements AutoCloseable {
   /** See {@link KeylessRows#find}. */
   List<String> keylessRows(Map<String, Long> met) {
     return withSchema("look for rows without a key", (in, tables) -> keyless.find(in, tables, met));
-  }
-
-  /** {@code keyHash} of each row that is too large to be sent. */
-  Set<Long> heldBackKeys() {
-    return read("read the rows that are too large", in -> HeldBack.keyHashes(in, schema.read(in)));
-  }
-
-  void withdraw(Set<Long> keyHashes) {
-    walk(
-        "withdraw rows that are too large",
-        in -> {
-          var unused =
-              Waiting.immediately(
-                  in,
-                  "withdraw rows that are too large",
-                  () -> {
-                    Withdrawal.log(in, schema.read(in), keyHashes);
-                    return true;
-                  });
-        });
   }
 
   Map<String, String> digests() {

@@ -2,7 +2,6 @@ package dev.marmot.sqlite.machine.store;
 
 import dev.marmot.sqlite.CaptureLimits;
 import dev.marmot.sqlite.CapturedChanges;
-import dev.marmot.sqlite.HeldBackRow;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.apply.ApplyTransaction;
 import dev.marmot.sqlite.apply.PreparedMigration;
@@ -36,6 +35,7 @@ import dev.marmot.sqlite.file.triggers.Hooks;
 import dev.marmot.sqlite.file.triggers.IncrementSql;
 import dev.marmot.sqlite.file.triggers.KeyBlocks;
 import dev.marmot.sqlite.file.triggers.StandbyTrigger;
+import dev.marmot.sqlite.file.values.StoredReferences;
 import dev.marmot.sqlite.migration.apply.SchemaApplier;
 import dev.marmot.sqlite.migration.apply.SchemaTarget;
 import dev.marmot.sqlite.migration.apply.UnsharedSchema;
@@ -240,6 +240,11 @@ record StoreSides(
       StoreOptions options,
       Supplier<ApplyTransaction> transactions)
       throws SQLException, IOException {
+    if (options.valueFiles().isPresent()) {
+      try (Connection donor = from.connect()) {
+        StoredReferences.unload(donor, options.valueFiles().get());
+      }
+    }
     while (true) {
       if (schema.isPresent()) {
         takeSchema(from, schema.get().capture().known(), transactions);
@@ -415,14 +420,13 @@ record StoreSides(
   }
 
   /** What the operator should know. */
-  List<String> warnings(Optional<String> dropped, List<HeldBackRow> notSent, long maxRowBytes) {
+  List<String> warnings(Optional<String> dropped) {
     List<String> warnings = new ArrayList<>(dropped.stream().toList());
 
     Warnings.passedIndexes(write.triggers().passedIndexes(), warnings);
     Warnings.notFollowed(write.triggers().local().failures(), warnings);
     write.merging().lastWarnings().forEach(entry -> warnings.add(Warnings.of(entry)));
 
-    Warnings.heldBack(notSent, maxRowBytes, warnings);
     guard.warning().ifPresent(warnings::add);
     ApplicationTransactions.of(write.connection()).warning().ifPresent(warnings::add);
 

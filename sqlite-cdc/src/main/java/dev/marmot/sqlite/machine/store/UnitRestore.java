@@ -8,6 +8,7 @@ import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.db.SqliteError;
 import dev.marmot.sqlite.file.table.RowReader;
 import dev.marmot.sqlite.file.table.RowReader.StoredRow;
+import dev.marmot.sqlite.file.values.LargeValues;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
@@ -201,7 +202,7 @@ public final class UnitRestore {
 
   private Optional<RowImage> stored(RowImage row) throws SQLException {
     try (RowReader reader =
-        new RowReader(connection, LosingRows.unchangedTable(schema, row), Long.MAX_VALUE)) {
+        new RowReader(connection, LosingRows.unchangedTable(schema, row), LargeValues.COMPARED)) {
       return Optional.ofNullable(reader.find(row.key()))
           .map(it -> it.image(row.shape(), row.keyHash()));
     }

@@ -34,7 +34,6 @@ final class UnsentCommits {
   private final Path database;
   private final StoreOptions options;
   private long rows;
-  private boolean oversized;
 
   UnsentCommits(CurrentFile file, Path database, StoreOptions options) {
     this.file = file;
@@ -64,7 +63,7 @@ final class UnsentCommits {
         return new RolledBack(0, schema, Optional.empty());
       }
       Optional<Path> copy =
-          oversized || !schema.isEmpty()
+          !schema.isEmpty()
               ? Optional.of(Adoption.keepAside(database, options.clock().instant()))
               : Optional.empty();
       cancel(sent, theirs.position());
@@ -109,7 +108,7 @@ final class UnsentCommits {
                   row == null
                       ? new RowImage(table.schema().shape(), key, List.of(), true, false, hash)
                       : table.image(row, hash);
-              oversized |= row != null && !row.whole();
+
               rows++;
               transaction.conflict(
                   new Conflict(
@@ -126,9 +125,8 @@ final class UnsentCommits {
     WriteSide side = file.sides().write();
     for (String sql :
         List.of(
-            "UPDATE main.__marmot_change_log SET tbl=%d WHERE seq>%d OR seq IN (SELECT seq FROM main.__marmot_held_back)"
+            "UPDATE main.__marmot_change_log SET tbl=%d WHERE seq>%d "
                 .formatted(Hooks.NO_TABLE, sent),
-            "DELETE FROM main.__marmot_held_back",
             "INSERT OR REPLACE INTO main.__marmot_meta VALUES('%s','1'),('%s','%d')"
                 .formatted(Adoption.MUST_INSTALL, Adoption.ROLLBACK, position))) {
       Statements.execute(side.connection(), sql);

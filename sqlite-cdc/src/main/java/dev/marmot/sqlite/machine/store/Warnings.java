@@ -1,9 +1,6 @@
 package dev.marmot.sqlite.machine.store;
 
-import static java.util.stream.Collectors.toList;
-
 import dev.marmot.sqlite.Conflict;
-import dev.marmot.sqlite.HeldBackRow;
 import dev.marmot.sqlite.apply.MergeState;
 import dev.marmot.sqlite.apply.TriggerSuspension.Passed;
 import dev.marmot.sqlite.file.db.Query;
@@ -17,8 +14,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
-import java.util.stream.Collectors;
 
 /** Puts into words what the operator should know about a file. Pure functions. */
 final class Warnings {
@@ -76,19 +71,6 @@ final class Warnings {
 
   static String unsupported(DatabaseSchema.RefusedTable table) {
     return "table " + table.table() + " is not replicated: " + table.reason();
-  }
-
-  /** Rows that are too large to be sent. */
-  static void heldBack(List<HeldBackRow> rows, long maxRowBytes, List<String> warnings) {
-    Map<String, List<HeldBackRow>> tables =
-        rows.stream().collect(Collectors.groupingBy(r -> r.key().table(), TreeMap::new, toList()));
-    tables.forEach(
-        (table, in) ->
-            warnings.add(
-                ("table %s: %d rows are not sent to the other nodes, which keep what they had: the"
-                        + " largest has %d bytes, and more than --max-row-bytes=%d are not sent; make"
-                        + " them smaller, or raise the limit (with more heap) on all nodes")
-                    .formatted(table, in.size(), in.get(0).bytes(), maxRowBytes)));
   }
 
   /** Tables that were written past their search index. */

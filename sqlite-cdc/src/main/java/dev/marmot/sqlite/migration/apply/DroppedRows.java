@@ -53,17 +53,14 @@ record DroppedRows(
     TableSchema table = writers.declared(before);
     Optional<Successor> successor =
         Successor.of(before, next).filter(found -> options.keeps(SchemaRule.ROWS_FOLLOW_THE_KEY));
-    try (RowReader reader = new RowReader(connection, table, options.maxRowBytes())) {
+    try (RowReader reader = new RowReader(connection, table, options.largeValues())) {
       for (Map.Entry<Long, List<SqliteValue>> key : keys(table, unseen).entrySet()) {
         StoredRow stored = reader.find(key.getValue());
         RowImage row =
             stored == null
                 ? new RowImage(table.shape(), key.getValue(), List.of(), true, false, key.getKey())
                 : stored.image(table.shape(), key.getKey());
-        boolean carries =
-            successor.isPresent()
-                && writers.isOwn(table, key.getKey())
-                && (stored == null || stored.whole());
+        boolean carries = successor.isPresent() && writers.isOwn(table, key.getKey());
         if (carries) {
           carried.accept(new LocalRow(successor.orElseThrow().fit(row), row));
         }
@@ -90,10 +87,10 @@ record DroppedRows(
     List<RowImage> rows = new ArrayList<>();
     if (UnseenRows.needsValues(before, next)) {
       TableSchema table = writers.declared(before);
-      try (RowReader reader = new RowReader(connection, table, options.maxRowBytes())) {
+      try (RowReader reader = new RowReader(connection, table, options.largeValues())) {
         for (Map.Entry<Long, List<SqliteValue>> key : keys(table, unseen).entrySet()) {
           StoredRow stored = reader.find(key.getValue());
-          if (stored != null && stored.whole()) {
+          if (stored != null) {
             rows.add(stored.image(table.shape(), key.getKey()));
           }
         }
@@ -113,7 +110,7 @@ record DroppedRows(
   void keepUnsent(TableSchema table) throws SQLException {
     Set<List<SqliteValue>> keys = new LinkedHashSet<>(writers.pending(table).values());
     try (DocumentHashes hashes = new DocumentHashes(connection, table);
-        RowReader reader = new RowReader(connection, table, options.maxRowBytes())) {
+        RowReader reader = new RowReader(connection, table, options.largeValues())) {
       for (long rowid : hashes.changed(RowidRanges.all())) {
         keys.add(List.of(new SqliteValue.Int(rowid)));
       }
@@ -130,7 +127,7 @@ record DroppedRows(
   /** Whether a row has a value of its own in one of the columns. */
   private static boolean says(TableSchema table, StoredRow row, List<MigratedColumn> columns) {
     for (MigratedColumn column : columns) {
-      for (int i = 0; row.whole() && i < table.columns().size(); i++) {
+      for (int i = 0; i < table.columns().size(); i++) {
         SqliteValue value = row.values().get(i);
         if (Sql.fold(table.columns().get(i)).equals(Sql.fold(column.name()))
             && value != SqliteValue.Null.NULL

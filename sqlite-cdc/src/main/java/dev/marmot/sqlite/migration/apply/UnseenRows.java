@@ -114,7 +114,7 @@ record UnseenRows(Map<Long, List<List<SqliteValue>>> keys) {
       LongPredicate unseen)
       throws SQLException {
     List<List<SqliteValue>> found = new ArrayList<>();
-    try (RowReader reader = new RowReader(connection, table, options.maxRowBytes());
+    try (RowReader reader = new RowReader(connection, table, options.largeValues());
         Query all = new Query(connection, reader.selectAll())) {
       all.forEach(
           row -> {

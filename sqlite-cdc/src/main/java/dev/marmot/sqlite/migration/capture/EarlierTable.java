@@ -5,6 +5,7 @@ import dev.marmot.sqlite.TableShape;
 import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.table.RowReader;
 import dev.marmot.sqlite.file.table.RowReader.StoredRow;
+import dev.marmot.sqlite.file.values.LargeValues;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -18,7 +19,11 @@ interface EarlierTable extends AutoCloseable {
   /** Null if there was none. */
   @Nullable StoredRow find(List<SqliteValue> key) throws SQLException;
 
-  /** Visits all rows until the visitor has enough. */
+  default boolean has(List<SqliteValue> key) throws SQLException {
+    return find(key) != null;
+  }
+
+  /** Visits all rows until the visitor has enough. Their large values can only be compared. */
   void forEach(StoredRowVisitor visitor) throws SQLException;
 
   /** Whether the file may have had another row, or none, under this key. */
@@ -35,10 +40,14 @@ interface EarlierTable extends AutoCloseable {
   }
 
   /** The table in a read snapshot of the file. */
-  record InSnapshot(Connection connection, TableShape shape, RowReader reader)
+  record InSnapshot(Connection connection, TableShape shape, RowReader reader, RowReader compared)
       implements EarlierTable {
-    InSnapshot(Connection connection, TableSchema table, long maxRowBytes) {
-      this(connection, table.shape(), new RowReader(connection, table, maxRowBytes));
+    InSnapshot(Connection connection, TableSchema table, LargeValues large) {
+      this(
+          connection,
+          table.shape(),
+          new RowReader(connection, table, large),
+          new RowReader(connection, table, LargeValues.COMPARED));
     }
 
     @Override
@@ -47,15 +56,21 @@ interface EarlierTable extends AutoCloseable {
     }
 
     @Override
+    public boolean has(List<SqliteValue> key) throws SQLException {
+      return compared.find(key) != null;
+    }
+
+    @Override
     public void forEach(StoredRowVisitor visitor) throws SQLException {
       try (Query all = new Query(connection, reader.selectAll())) {
-        all.whileTrue(row -> visitor.visit(reader.read(row)));
+        all.whileTrue(row -> visitor.visit(compared.read(row)));
       }
     }
 
     @Override
     public void close() throws SQLException {
       reader.close();
+      compared.close();
     }
   }
 }

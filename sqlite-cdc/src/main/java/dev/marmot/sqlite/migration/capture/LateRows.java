@@ -148,8 +148,7 @@ public final class LateRows {
     return key -> {
       long hash = canonical.keyHash(canonical.encode(key));
       boolean late = isForeign.test(hash, position);
-      Optional<StoredRow> row =
-          late ? rows.vanished(key).filter(StoredRow::whole) : Optional.empty();
+      Optional<StoredRow> row = late ? rows.vanished(key) : Optional.empty();
       if (row.isPresent()) {
         vanished.add(row.get().image(table.shape(), hash));
         return;

@@ -120,7 +120,7 @@ final class MirrorTables implements AutoCloseable {
               new RowImage(shape, key, List.of(), true, false, keys.keyHash(keys.encode(key))),
               position);
       if (row == null) {
-        return new StoredRow(key, List.of(), 0, Long.MAX_VALUE); // too large
+        throw new SQLException("the mirror no longer has position " + position);
       }
       return row.tombstone() ? null : stored(row);
     }
@@ -132,7 +132,7 @@ final class MirrorTables implements AutoCloseable {
 
     private StoredRow stored(RowImage row) {
       RowImage fitted = Objects.requireNonNull(fit.apply(row), "a table keeps its key");
-      return new StoredRow(fitted.key(), fitted.values(), 0, 0);
+      return new StoredRow(fitted.key(), fitted.values(), 0);
     }
 
     /** A deferred or rejected row was missing from the file, although no application deleted it. */

@@ -208,7 +208,7 @@ final class Recognition implements AutoCloseable {
           same,
           proven.orElse(match),
           new EarlierTable.InSnapshot(
-              was.get().connection(), was.get().table().schema(), options.maxRowBytes()),
+              was.get().connection(), was.get().table().schema(), options.largeValues()),
           number);
     }
     try {
@@ -249,7 +249,7 @@ final class Recognition implements AutoCloseable {
   private MigratedTable compare(SameTable same, ColumnMatch match, EarlierTable was, long number)
       throws SQLException {
     TableSchema is = match.after().schema();
-    try (TableComparison rows = new TableComparison(was, now, is, options.maxRowBytes())) {
+    try (TableComparison rows = new TableComparison(was, now, is)) {
       MigratedTable table = same.identify(Optional.of(rows));
       RowMapping mapping = new RowMapping(was.shape(), match.known(), match.after(), table, stored);
       rows.differences(

@@ -206,10 +206,6 @@ final class SchemaAdoption {
         connection,
         "UPDATE %1$s SET tbl=CASE WHEN tbl<0 THEN tbl-(%3$d-%2$d) ELSE tbl+(%3$d-%2$d) END WHERE abs(tbl)%%%4$d=%2$d"
             .formatted(LOG, table.former(), number, HookSql.RESENT));
-    Statements.execute(
-        connection,
-        "UPDATE OR REPLACE main.__marmot_held_back SET tbl=%d WHERE tbl=%d"
-            .formatted(number, table.former()));
   }
 
   /**

@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.migration.capture;
 
+import dev.marmot.sqlite.LargeValue;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.file.db.CastQuery;
 import dev.marmot.sqlite.file.db.Query;
@@ -46,6 +47,7 @@ final class StoredValues implements AutoCloseable {
   private static boolean isStoredAsItIs(String affinity, SqliteValue value) {
     return value == SqliteValue.Null.NULL
         || value instanceof SqliteValue.Blob
+        || value instanceof LargeValue
         || affinity.equals("BLOB")
         || (value instanceof SqliteValue.Text && affinity.equals("TEXT"))
         || (value instanceof SqliteValue.Int

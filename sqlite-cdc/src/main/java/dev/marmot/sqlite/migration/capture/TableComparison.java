@@ -5,6 +5,7 @@ import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.db.Statements;
 import dev.marmot.sqlite.file.table.RowReader;
 import dev.marmot.sqlite.file.table.RowReader.StoredRow;
+import dev.marmot.sqlite.file.values.LargeValues;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.Connection;
@@ -27,18 +28,14 @@ final class TableComparison implements AutoCloseable {
   private final EarlierTable former;
   private final RowReader present;
 
-  /**
-   * Prepares; both tables have the same key.
-   *
-   * @param mostBytes larger rows never travel, so they are not read
-   */
-  TableComparison(EarlierTable former, Connection now, TableSchema after, long mostBytes) {
+  /** Prepares; both tables have the same key. */
+  TableComparison(EarlierTable former, Connection now, TableSchema after) {
 
     this.now = now;
 
     this.after = after;
     this.former = former;
-    this.present = new RowReader(now, after, mostBytes);
+    this.present = new RowReader(now, after, LargeValues.COMPARED);
   }
 
   /**
@@ -51,12 +48,7 @@ final class TableComparison implements AutoCloseable {
       throws SQLException {
     int[] was = columns.stream().mapToInt(former.shape().columns()::indexOf).toArray();
     int[] is = presentColumns.stream().mapToInt(after.columns()::indexOf).toArray();
-    pairs(
-        (row, found) ->
-            found == null
-                || !row.whole()
-                || !found.whole()
-                || visitor.visit(pick(row, was), pick(found, is)));
+    pairs((row, found) -> found == null || visitor.visit(pick(row, was), pick(found, is)));
   }
 
   private static List<SqliteValue> pick(StoredRow row, int[] places) {
@@ -72,8 +64,8 @@ final class TableComparison implements AutoCloseable {
       Connection then, TableSchema before, Connection now, LoggedKeys logged) throws SQLException {
     TableSchema after = logged.table();
     long[] surplus = {count(now, after) - count(then, before)};
-    try (RowReader keysThen = new RowReader(then, keyOnly(before), Long.MAX_VALUE);
-        RowReader keysNow = new RowReader(now, keyOnly(after), Long.MAX_VALUE);
+    try (RowReader keysThen = new RowReader(then, keyOnly(before), LargeValues.COMPARED);
+        RowReader keysNow = new RowReader(now, keyOnly(after), LargeValues.COMPARED);
         Query keys = new Query(now, logged.select())) {
       keys.forEach(
           row -> {
@@ -126,18 +118,16 @@ final class TableComparison implements AutoCloseable {
   }
 
   private static boolean same(RowMapping mapping, StoredRow was, StoredRow is) throws SQLException {
-    return was.key().equals(is.key())
-        && was.whole() == is.whole()
-        && (!was.whole() || mapping.values(was).equals(is.values()));
+    return was.key().equals(is.key()) && mapping.values(was).equals(is.values());
   }
 
   private void added(Sink keys, long largest) throws SQLException {
-    try (RowReader keysNow = new RowReader(now, keyOnly(after), Long.MAX_VALUE);
+    try (RowReader keysNow = new RowReader(now, keyOnly(after), LargeValues.COMPARED);
         Query all = new Query(now, keysNow.selectAll())) {
       all.forEach(
           row -> {
             List<SqliteValue> key = keysNow.read(row).key();
-            if (former.find(key) != null || former.isUnreliable(key)) {
+            if (former.has(key) || former.isUnreliable(key)) {
               return;
             }
             if (key.get(0) instanceof SqliteValue.Int number && number.value() > largest) {

@@ -96,7 +96,7 @@ public final class Mirror implements FeedStore, AutoCloseable {
     this.copy = OrderedCopy.on(connection, options);
     this.former = new FormerRows(connection);
     former.forEachUnknown(copy.store().unknown()::add);
-    this.cutter = new PieceCutter(-1, 0, 0, this::spool);
+    this.cutter = new PieceCutter(-1, 0, 0, options.maxRowBytes(), this::spool);
     syncEachCommit(true);
     keepFormerRows(true);
   }
@@ -233,13 +233,11 @@ public final class Mirror implements FeedStore, AutoCloseable {
     copy.side().watchFormerRows(keepsFormerRows ? this::replacing : null);
   }
 
-  private void replacing(RowImage row, boolean whole) throws SQLException {
+  private void replacing(RowImage row) throws SQLException {
     if (unknownRows() > 0 && copy.store().unknown().remove(row.keyHash())) {
       former.knownFrom(row.keyHash(), cutter.position());
-    } else if (whole) {
-      former.add(row, cutter.position());
     } else {
-      former.addUnreadable(row.keyHash(), cutter.position());
+      former.add(row, cutter.position());
     }
   }
 
@@ -290,7 +288,7 @@ public final class Mirror implements FeedStore, AutoCloseable {
 
   @Override
   public void begin(long position, int origin, long millis) {
-    cutter = new PieceCutter(position, origin, millis, this::spool);
+    cutter = new PieceCutter(position, origin, millis, options.maxRowBytes(), this::spool);
   }
 
   private void changed(
@@ -300,11 +298,10 @@ public final class Mirror implements FeedStore, AutoCloseable {
       @Nullable StoredRow after,
       boolean vacated) {
     TableShape shape = shapes.computeIfAbsent(table, TableSchema::shape);
-    RowImage old = before == null ? null : RowChange.image(shape, before, image.keyHash());
+    RowImage old = before == null ? null : before.image(shape, image.keyHash());
 
     if (after != null) {
-      // Another node may send larger rows than this one reads.
-      RowImage now = after.whole() ? RowChange.image(shape, after, image.keyHash()) : image.plain();
+      RowImage now = after.image(shape, image.keyHash());
 
       if (old == null) {
         cutter.add(new RowChange('c', now.keyOnly(), now));
@@ -375,7 +372,7 @@ public final class Mirror implements FeedStore, AutoCloseable {
               table.id(),
               replica().state().position(),
               row -> {
-                replacing(row, true);
+                replacing(row);
                 return true;
               });
         }
@@ -392,7 +389,7 @@ public final class Mirror implements FeedStore, AutoCloseable {
       cutter.schema(changes.changes(), before, after);
       try {
         for (RowImage row : applied.rows().all()) {
-          replacing(row, true);
+          replacing(row);
         }
         former.flush();
       } catch (SQLException e) {

@@ -120,7 +120,8 @@ public final class MirrorReader implements AutoCloseable {
               > 0) {
             return false;
           }
-          PieceCutter cutter = new PieceCutter(at, 0, options.clock().millis(), pieces);
+          PieceCutter cutter =
+              new PieceCutter(at, 0, options.clock().millis(), options.maxRowBytes(), pieces);
           FileSchema known = SchemaMemory.load(connection).orElseThrow().schema();
           DatabaseSchema schema =
               IdentifiedTables.of(options.schemaReader().read(connection), known);
@@ -140,14 +141,13 @@ public final class MirrorReader implements AutoCloseable {
 
   private void scan(TableSchema table, CanonicalKey keys, PieceCutter cutter) throws SQLException {
     TableShape shape = table.shape();
-    try (RowReader reader = new RowReader(connection, table, options.maxRowBytes());
+    try (RowReader reader = new RowReader(connection, table, options.largeValues());
         Query all = new Query(connection, reader.selectAll())) {
       all.forEach(
           row -> {
             StoredRow stored = reader.read(row);
             if (!stored.key().contains(SqliteValue.Null.NULL)) { // else it does not replicate
-              RowImage image =
-                  RowChange.image(shape, stored, keys.keyHash(keys.encode(stored.key())));
+              RowImage image = stored.image(shape, keys.keyHash(keys.encode(stored.key())));
               cutter.add(new RowChange('r', image.keyOnly(), image));
             }
           });

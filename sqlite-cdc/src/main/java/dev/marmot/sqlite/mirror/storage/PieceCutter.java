@@ -2,13 +2,16 @@ package dev.marmot.sqlite.mirror.storage;
 
 import com.google.protobuf.ByteString;
 import dev.marmot.proto.v1.FeedPiece;
+import dev.marmot.proto.v1.FeedValue;
 import dev.marmot.proto.v1.SchemaPart;
+import dev.marmot.sqlite.LargeValue;
 import dev.marmot.sqlite.ProtocolRules;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.file.codec.ChangeSetCodec;
 import dev.marmot.sqlite.file.codec.SchemaCodec;
 import dev.marmot.sqlite.file.codec.Slicer;
 import dev.marmot.sqlite.file.ddl.FileSchema;
+import dev.marmot.sqlite.file.values.ValueBytes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -22,12 +25,18 @@ public final class PieceCutter {
   private final List<RowImage> images = new ArrayList<>();
   private final StringBuilder operations = new StringBuilder();
   private final Map<String, Long> usedKeys = new TreeMap<>();
+  private final long maxRowBytes;
   private long bytes;
 
-  public PieceCutter(long position, int origin, long millis, Consumer<FeedPiece> pieces) {
+  /**
+   * @param maxRowBytes a row has large values with it up to this size
+   */
+  public PieceCutter(
+      long position, int origin, long millis, long maxRowBytes, Consumer<FeedPiece> pieces) {
     this.head =
         FeedPiece.newBuilder().setPosition(position).setOrigin(origin).setMillis(millis).build();
     this.pieces = pieces;
+    this.maxRowBytes = maxRowBytes;
   }
 
   long position() {
@@ -38,7 +47,13 @@ public final class PieceCutter {
     return !images.isEmpty();
   }
 
-  void add(RowChange change) {
+  void add(RowChange given) {
+    RowChange change =
+        new RowChange(
+            given.operation(),
+            ValueBytes.inMemory(given.before(), maxRowBytes),
+            ValueBytes.inMemory(given.after(), maxRowBytes));
+    addValues(change, given.before());
     if (hasRows()
         && (bytes >= ProtocolRules.PIECE_BYTES
             || !images.get(0).table().equals(change.after().table()))) {
@@ -48,6 +63,29 @@ public final class PieceCutter {
     images.add(change.before());
     images.add(change.after());
     bytes += Slicer.rawBytes(change.before()) + Slicer.rawBytes(change.after());
+  }
+
+  /** The new values that the row does not have with it go ahead. */
+  private void addValues(RowChange change, RowImage before) {
+    RowImage row = change.after();
+    for (int column = 0; column < row.values().size(); column++) {
+      if (row.values().get(column) instanceof LargeValue value
+          && (before.tombstone() || !before.values().get(column).equals(value))) {
+        if (hasRows()) {
+          cut(false);
+        }
+        FeedValue.Builder told =
+            FeedValue.newBuilder()
+                .setTable(row.table())
+                .setColumn(row.shape().columns().get(column))
+                .setOperation(String.valueOf(change.operation()))
+                .setKeyHash(row.keyHash());
+        for (int i = 0; i < ValueBytes.pieces(value); i++) {
+          pieces.accept(
+              head.toBuilder().setValue(told.setPiece(ValueBytes.piece(value, i))).build());
+        }
+      }
+    }
   }
 
   void schema(List<SchemaPart> parts, FileSchema before, FileSchema after) {

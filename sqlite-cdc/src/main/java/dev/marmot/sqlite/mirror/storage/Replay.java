@@ -14,6 +14,7 @@ import dev.marmot.sqlite.file.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.file.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.file.db.SqliteReplicationException;
 import dev.marmot.sqlite.file.db.Statements;
+import dev.marmot.sqlite.file.values.ValueFiles;
 import dev.marmot.sqlite.schema.TablePatterns;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -33,6 +34,7 @@ public final class Replay implements AutoCloseable {
   private final OrderedCopy copy;
   private final AwaitedRows awaited;
   private final Path file;
+  private final ValueFiles values;
   private Optional<BackupSettings> settings = Optional.empty();
 
   /** States of search indexes, which hold once all rows of their position are written. */
@@ -45,9 +47,11 @@ public final class Replay implements AutoCloseable {
    */
   public Replay(Path file, TablePatterns excluded) {
     this.file = file;
+    this.values = ValueFiles.in(file.resolveSibling(file.getFileName() + ".values"));
     StoreOptions options =
         StoreOptions.defaults("replay")
             .withExcluded(excluded)
+            .withValueFiles(values)
             .withSchema(new SchemaPace(Duration.ZERO, SchemaPace.LONGEST_LOCK));
     try {
       Connection connection = OrderedCopy.connect(file);
@@ -67,6 +71,9 @@ public final class Replay implements AutoCloseable {
 
   /** Does what the next piece says. */
   public void apply(FeedPiece piece) {
+    if (piece.hasValue()) {
+      values.add(piece.getValue().getPiece());
+    }
     Map<Boolean, List<SchemaPart>> parts =
         piece.getSchemaList().stream()
             .collect(Collectors.groupingBy(part -> part.getSearchIndexes().isEmpty()));
@@ -80,6 +87,7 @@ public final class Replay implements AutoCloseable {
       putBackUnchanged(piece);
       migrate(List.copyOf(indexes), piece);
       indexes.clear();
+      values.clear();
     }
   }
 
@@ -122,8 +130,6 @@ public final class Replay implements AutoCloseable {
     ReplicaRow row = tx.row(image);
     if (!row.colliders().isEmpty()) {
       throw cannotRestore(row, piece, "the feed leaves two rows with one unique value");
-    } else if (isOnlyKey(image)) {
-      throw cannotRestore(row, piece, "it gave up a unique value, and is too large to keep");
     }
     write(row, piece);
   }
@@ -139,12 +145,6 @@ public final class Replay implements AutoCloseable {
     } catch (SQLException e) {
       throw SqliteReplicationException.cannot("restore position " + piece.getPosition(), e);
     }
-  }
-
-  /** Of a row that is too large to read, an image has no other column. */
-  private boolean isOnlyKey(RowImage image) {
-    return image.values().size()
-        < copy.side().tables().shape(image.table()).orElseThrow().columns().size();
   }
 
   private static void write(ReplicaRow row, FeedPiece piece) {
@@ -169,6 +169,7 @@ public final class Replay implements AutoCloseable {
       throw SqliteReplicationException.cannot("close the snapshot " + file, e);
     } finally {
       copy.store().close();
+      values.clear();
     }
     settings.ifPresent(newer -> newer.replaceIn(file));
   }

@@ -2,9 +2,7 @@ package dev.marmot.sqlite.mirror.storage;
 
 import dev.marmot.proto.v1.FeedPiece;
 import dev.marmot.sqlite.RowImage;
-import dev.marmot.sqlite.TableShape;
 import dev.marmot.sqlite.file.codec.ChangeSetCodec;
-import dev.marmot.sqlite.file.table.RowReader.StoredRow;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -27,10 +25,5 @@ public record RowChange(char operation, RowImage before, RowImage after) {
       changes.add(new RowChange(operations.charAt(i), images.get(2 * i), images.get(2 * i + 1)));
     }
     return changes;
-  }
-
-  /** A tombstone for a row that was too large to be read. */
-  static RowImage image(TableShape shape, StoredRow row, long keyHash) {
-    return new RowImage(shape, row.key(), row.values(), !row.whole(), false, keyHash);
   }
 }

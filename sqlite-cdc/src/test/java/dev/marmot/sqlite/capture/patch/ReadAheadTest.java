@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.file.table.RowReader;
 import dev.marmot.sqlite.file.table.RowReader.StoredRow;
+import dev.marmot.sqlite.file.values.LargeValues;
 import dev.marmot.sqlite.schema.SchemaReader;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -47,7 +48,7 @@ class ReadAheadTest {
       statement.execute("CREATE TABLE t(id INTEGER PRIMARY KEY, v)");
       statement.execute(NUMBERS + rows);
       var table = Objects.requireNonNull(new SchemaReader().read(db).tables().get("t"));
-      try (RowReader reader = new RowReader(db, table, 1 << 20)) {
+      try (RowReader reader = new RowReader(db, table, LargeValues.IN_MEMORY)) {
         ReadAhead ahead = new ReadAhead(reader);
         int found = 0;
         for (long rowid : rowids.toArray()) {

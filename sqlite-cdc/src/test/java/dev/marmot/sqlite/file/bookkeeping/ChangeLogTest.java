@@ -16,7 +16,7 @@ class ChangeLogTest {
   @Test
   void tailWithin_leavesOutOnlyIntegersOutsideTheRange() throws SQLException {
     try (Connection db = DriverManager.getConnection("jdbc:sqlite::memory:")) {
-      Statements.execute(db, "CREATE TABLE __marmot_held_back(seq)");
+
       Statements.execute(
           db, "CREATE TABLE __marmot_change_log(seq INTEGER PRIMARY KEY, mark, tbl DEFAULT 1, k0)");
       Statements.execute(

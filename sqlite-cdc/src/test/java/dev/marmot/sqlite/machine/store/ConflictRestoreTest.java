@@ -179,8 +179,7 @@ class ConflictRestoreTest {
         "ORPHANED; DELETE FROM user; --force",
         "DISPLACED; REPLACE INTO user VALUES(2,'ann',5); --under-winner",
         "DROPPED; ALTER TABLE user DROP COLUMN n; other columns",
-        "DROPPED; DROP TABLE user; table is gone",
-        "OVERWRITTEN; UPDATE user SET n=zeroblob(9000000); --max-row-bytes"
+        "DROPPED; DROP TABLE user; table is gone"
       })
   void obstacleOfThePreview_refusesItsVersion(Reason reason, String sql, String obstacle)
       throws SQLException {
@@ -193,10 +192,13 @@ class ConflictRestoreTest {
   }
 
   @Test
-  void rowThatIsTooLargeForTheLog_isNotReplaced() throws SQLException {
+  void largeRow_isLoggedWhenItIsReplaced() throws SQLException {
     Conflict entry = lost(ann(), Reason.OVERWRITTEN);
     node.run("UPDATE user SET n=zeroblob(9000000)");
-    assertThatThrownBy(() -> restore(entry)).hasMessageContaining("--max-row-bytes");
+    long replaced = restores().row(entry, true, Optional.empty()).logged().getFirst();
+    var unused =
+        restores()
+            .row(node.store.kept().conflict(replaced, false).orElseThrow(), true, Optional.empty());
     assertThat(node.query("SELECT length(n) FROM user")).isEqualTo("9000000");
   }
 

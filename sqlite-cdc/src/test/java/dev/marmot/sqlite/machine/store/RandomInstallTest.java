@@ -11,6 +11,7 @@ import dev.marmot.sqlite.apply.snapshot.StagedReplica;
 import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.table.RowReader;
 import dev.marmot.sqlite.file.table.RowReader.StoredRow;
+import dev.marmot.sqlite.file.values.LargeValues;
 import dev.marmot.sqlite.schema.CanonicalKey;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.SchemaReader;
@@ -162,7 +163,7 @@ final class RandomInstallTest {
     DatabaseSchema schema = new SchemaReader().read(connection);
     for (TableSchema table : schema.tables().values()) {
       CanonicalKey keys = new CanonicalKey(table, schema.encoding());
-      try (RowReader reader = new RowReader(connection, table, 1 << 20);
+      try (RowReader reader = new RowReader(connection, table, LargeValues.IN_MEMORY);
           Query query = new Query(connection, reader.selectAll())) {
         query.forEach(
             row -> {

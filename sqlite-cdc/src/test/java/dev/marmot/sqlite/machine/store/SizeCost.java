@@ -2,6 +2,7 @@ package dev.marmot.sqlite.machine.store;
 
 import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.table.RowReader;
+import dev.marmot.sqlite.file.values.LargeValues;
 import dev.marmot.sqlite.schema.SchemaReader;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.lang.management.ManagementFactory;
@@ -48,7 +49,7 @@ public final class SizeCost {
       TableSchema table =
           Objects.requireNonNull(new SchemaReader().read(a.application()).tables().get("t"));
       String checked;
-      try (RowReader reader = new RowReader(a.application(), table, 8 << 20)) {
+      try (RowReader reader = new RowReader(a.application(), table, LargeValues.IN_MEMORY)) {
         checked = reader.selectAll();
       }
       String value = "(\"t\"\\.\"[a-z0-9]+\")";

@@ -67,12 +67,12 @@ class ReplayTest {
       for (String change : changes.split(" ", -1)) {
         String[] parts = change.split("=", -1);
         PieceCutter cutter =
-            new PieceCutter(1, 1, 0, it -> replay.apply(it.toBuilder().setLast(false).build()));
+            new PieceCutter(1, 1, 0, 0, it -> replay.apply(it.toBuilder().setLast(false).build()));
         RowImage after = image(parts[0], parts[1]);
         cutter.add(new RowChange(after.tombstone() ? 'd' : 'u', after.keyOnly(), after));
         cutter.end();
       }
-      new PieceCutter(1, 1, 0, replay::apply).end();
+      new PieceCutter(1, 1, 0, 0, replay::apply).end();
     }
     try (Connection restored = DriverManager.getConnection("jdbc:sqlite:" + file)) {
       return Statements.text(

@@ -4,7 +4,6 @@ import dev.marmot.node.control.api.ProtoJson;
 import dev.marmot.proto.v1.HeldEntry;
 import dev.marmot.proto.v1.HeldReply;
 import dev.marmot.proto.v1.HeldRequest;
-import dev.marmot.proto.v1.NotSentRow;
 import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -51,9 +50,7 @@ final class HeldCommand extends PaneCommand {
   }
 
   private void printAll() {
-    HeldReply first = page(0, PAGE);
-    first.getNotSentList().forEach(row -> out().println(ProtoJson.line(row)));
-    List<HeldEntry> page = first.getRowsList();
+    List<HeldEntry> page = page(0, PAGE).getRowsList();
     while (!page.isEmpty()) {
       page.forEach(row -> out().println(ProtoJson.line(row)));
       page = page(page.get(page.size() - 1).getId(), PAGE).getRowsList();
@@ -67,25 +64,8 @@ final class HeldCommand extends PaneCommand {
     } else {
       heldRows(held, text);
     }
-    if (held.getNotSentCount() > 0) {
-      notSent(held, text);
-    }
-    return text.toString().stripTrailing();
-  }
 
-  private static void notSent(HeldReply held, StringBuilder text) {
-    text.append(
-        "\n%d rows of this node are larger than max-row-bytes and are not sent\n"
-            .formatted(held.getNotSentTotal()));
-    TextTable table = new TextTable().row("SINCE", "TABLE", "KEY", "BYTES");
-    for (NotSentRow row : held.getNotSentList()) {
-      table.row(
-          RowText.time(row.getSinceMillis()),
-          RowText.printable(row.getTable()),
-          RowText.of(row.getKeyList()),
-          "%,d".formatted(row.getBytes()));
-    }
-    table.appendTo(text);
+    return text.toString().stripTrailing();
   }
 
   private void heldRows(HeldReply held, StringBuilder text) {

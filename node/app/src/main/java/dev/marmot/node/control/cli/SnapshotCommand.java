@@ -69,10 +69,7 @@ final class SnapshotCommand implements Runnable {
 
   private static String described(SnapshotInfo info) {
     return "position %d, %d tables%s"
-        .formatted(
-            info.position(),
-            info.tables().size(),
-            besideTables(info.heldRows(), info.unsentRows()));
+        .formatted(info.position(), info.tables().size(), besideTables(info.heldRows()));
   }
 
   private static String described(BackupFile.Contents contents) {
@@ -102,11 +99,8 @@ final class SnapshotCommand implements Runnable {
     }
   }
 
-  private static String besideTables(long held, long unsent) {
-    return (held == 0 ? "" : ", without %d rows that the node could not store".formatted(held))
-        + (unsent == 0
-            ? ""
-            : ", with %d rows that only this node has (too large to be sent)".formatted(unsent));
+  private static String besideTables(long held) {
+    return held == 0 ? "" : ", without %d rows that the node could not store".formatted(held);
   }
 
   /** {@code marmot snapshot save}. */
@@ -167,7 +161,7 @@ final class SnapshotCommand implements Runnable {
                               reply.hasFiles()
                                   ? DirectoryVerdict.count(reply.getFiles(), "file")
                                   : reply.getTables() + " tables",
-                              besideTables(reply.getHeldRows(), reply.getUnsentRows()),
+                              besideTables(reply.getHeldRows()),
                               reply.getBytes(),
                               reply.getTookMillis()));
       return ExitCode.OK;

@@ -237,10 +237,6 @@ class CoreTasksTest {
     for (List<String> step :
         List.of(
             List.of(
-                "INSERT INTO tags(k, v) VALUES('big', zeroblob(9<<20))",
-                "table tags: 1 rows are not sent",
-                "DELETE FROM tags WHERE k='big'"),
-            List.of(
                 "CREATE TABLE n(k TEXT PRIMARY KEY); INSERT INTO n VALUES(NULL)",
                 "table n: rows with NULL",
                 "DROP TABLE n"),

@@ -32,14 +32,8 @@ class RemoveCommandTest extends WithNodes {
   }
 
   @Test
-  void oversizedRow_refuses_andNoCommitDuringTheRemovalIsLost() throws Exception {
+  void noCommitDuringTheRemovalIsLost() throws Exception {
     start("all", "1", "2");
-    write("2", LARGE);
-    assertThat(marmot(1, "remove --node 2"))
-        .startsWith("3")
-        .contains("cannot remove n2", "oversized rows", "--force")
-        .doesNotContain("primary");
-    write("2", "DELETE FROM log");
 
     AtomicBoolean ended = new AtomicBoolean();
     CompletableFuture<Long> commits = CompletableFuture.supplyAsync(() -> insertUntil(ended));
@@ -71,13 +65,14 @@ class RemoveCommandTest extends WithNodes {
   }
 
   @Test
-  void primaryWithAnOversizedRow_isRemovedOnlyByForce() throws Exception {
+  void primaryWithALargeRow_handsItOver() throws Exception {
     start("primary", "1", "2");
     succeed(1, "primary move 2");
     write("2", LARGE);
-    await().atMost(SOON).until(() -> marmot(2, "held").contains("log"));
 
-    assertThat(marmot(1, "remove --node 2")).doesNotStartWith("0").contains("oversized rows");
-    assertThat(marmot(1, "remove --node 2 --force")).startsWith("0").contains("only in its file");
+    assertThat(marmot(1, "remove --node 2").strip())
+        .startsWith("0")
+        .endsWith("n2 is no longer a member");
+    assertThat(rows("1")).isOne();
   }
 }

@@ -215,7 +215,7 @@ class RestoreCommandTest extends WithNodes {
   }
 
   @Test
-  void preview_refusesALargeRow_namesWhatIsLeftOut_andAnotherCluster() throws Exception {
+  void preview_namesWhatIsLeftOut_andAnotherCluster() throws Exception {
     String schema =
         "CREATE TABLE log(line); CREATE TABLE price(id INTEGER PRIMARY KEY, net, gross AS (round(net*1.19,2)) STORED);";
     write("1", "CREATE TABLE log(line)");
@@ -228,11 +228,6 @@ class RestoreCommandTest extends WithNodes {
         .contains("into the cluster shop", "ANOTHER CLUSTER");
 
     write("2", "DROP TABLE log;" + schema);
-    write("large", schema + "INSERT INTO log VALUES(zeroblob(9000000))");
-    assertThat(marmot(1, "restore DIR/large --yes"))
-        .doesNotStartWith("0")
-        .contains("9,000,000 bytes");
-    assertThat(marmot(1, "aside")).contains("nothing is set aside");
 
     write("priced", schema + "INSERT INTO price(net) VALUES(1); INSERT INTO log VALUES('priced')");
     assertThat(marmot(1, "restore DIR/priced"))

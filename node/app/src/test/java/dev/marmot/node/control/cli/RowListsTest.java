@@ -10,7 +10,6 @@ import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.control.api.FakeControlPlane;
 import dev.marmot.node.control.api.PaneServer;
 import dev.marmot.proto.v1.HeldEntry;
-import dev.marmot.proto.v1.NotSentRow;
 import dev.marmot.proto.v1.RetryReply;
 import dev.marmot.raft.FreePorts;
 import java.io.IOException;
@@ -127,28 +126,6 @@ final class RowListsTest {
       assertThat(out.toString().lines()).singleElement().asString().startsWith("{\"id\":3,");
       assertThat(marmot("retry", "--pane", address.toString())).isEqualTo(1);
       assertThat(out.toString()).contains("1 remain; see marmot held");
-    }
-  }
-
-  @Test
-  void held_namesRowsThatAreTooLargeToBeSent() throws IOException {
-    Address address = new Address("localhost", FreePorts.next());
-    plane.notSent.add(
-        NotSentRow.newBuilder()
-            .setTable("files")
-            .addKey(FakeControlPlane.value("k", "TEXT", "a"))
-            .setBytes(40_000_000)
-            .build());
-    try (PaneServer pane = PaneServer.open("n1", new PaneConfig(address, AuthKey.NONE), plane)) {
-      assertThat(pane.port()).isPositive();
-      assertThat(marmot("held", "--pane", address.toString())).isZero();
-      assertThat(out.toString())
-          .contains("no rejected rows")
-          .contains("1 rows of this node are larger than max-row-bytes and are not sent")
-          .contains("files  k='a'  40,000,000");
-      out.getBuffer().setLength(0);
-      assertThat(marmot("held", "--json", "--pane", address.toString())).isZero();
-      assertThat(out.toString()).contains("\"bytes\":").contains("40000000");
     }
   }
 }

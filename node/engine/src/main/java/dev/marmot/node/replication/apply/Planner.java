@@ -60,6 +60,7 @@ public final class Planner {
   private long decodedBytes;
 
   private long decodedRows;
+  private long valueBytes;
   private boolean outlining;
 
   public Planner(OrderedLogs logs, ChunkIndex chunks, ProtocolRules rules) {
@@ -104,6 +105,7 @@ public final class Planner {
 
   private Optional<Plan> plan(ReplicaState state, int maxRows, long last, boolean outline) {
     outlining = outline;
+    valueBytes = 0;
     decodedBytes = 0;
     decodedRows = 0;
     List<Plan.Entry> entries = new ArrayList<>();
@@ -115,7 +117,7 @@ public final class Planner {
     int rows = 0;
 
     for (long index = state.position() + 1;
-        index <= newest && rows < maxRows && decodedBytes < MOST_BYTES;
+        index <= newest && rows < maxRows && decodedBytes + valueBytes < MOST_BYTES;
         index++) {
       OrderedLogs.Read read = logs.read(LogId.ORDER, index);
       if (read instanceof OrderedLogs.Unavailable && rules.keep(Rule.READ_SAYS_WHICH)) {
@@ -351,7 +353,14 @@ public final class Planner {
                   ? List.of()
                   : decode(record.getInlineRows().toByteArray())));
     }
-    return chunks.read(logs, id, record.getChunks()).map(pieces -> decode(id, record, pieces));
+    if (record.getValueChunks() > 0
+        && !(hasChunks(id, record) && chunks.readValues(logs, id, record))) {
+      return Optional.empty();
+    }
+    valueBytes += (long) record.getValueChunks() * ProtocolRules.PIECE_BYTES;
+    return chunks
+        .read(logs, id, record.getChunks() - record.getValueChunks())
+        .map(pieces -> decode(id, record, pieces));
   }
 
   private Load decode(ChangeSetId id, Record record, List<Chunk> pieces) {

@@ -135,7 +135,7 @@ final class KeptMirror {
 
   /** A pending write may be given up before it is sent, and then supplies no row. */
   boolean lacksRowsForGood() {
-    return open.standing().unknownRows() > parts.store().heldBackRows()
+    return open.standing().unknownRows() > 0
         && hasSentPending()
         && position() >= parts.filePosition();
   }

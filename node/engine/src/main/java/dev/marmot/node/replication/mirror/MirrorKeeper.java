@@ -66,6 +66,7 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
       ProtocolRules rules) {
     this.parts = new MirrorParts(store, logs, chunks, files, uses, rules, new MirrorView());
     this.store = store;
+    store.options().valueFiles().ifPresent(chunks::keepValuesIn);
     this.uses = uses;
     this.lag = new MirrorLag(store, new ForLag());
     this.link = new MirrorLink(store.options(), new ForStore());
@@ -170,7 +171,7 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
     withMirror(
         now -> {
           long from = now.position();
-          new MirrorReplay(stored, parts.chunks().conversion(), parts.rules())
+          new MirrorReplay(stored, parts.chunks(), parts.rules())
               .run(now.open(), store.state(), step(now.open(), parts.filePosition(), true));
           now.sync();
           (isBehindFile() ? log.atWarn() : log.atInfo())
@@ -491,6 +492,11 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
     if (supply.applies()) {
       now.trimFeed();
     }
+  }
+
+  /** Returns once the work on the mirror that is under way has ended. */
+  public void awaitIdle() {
+    supply.exclusively(() -> {});
   }
 
   /** The mirror has wrong rows, so it is replaced. */

@@ -15,7 +15,7 @@ import dev.marmot.sqlite.ReplicaState;
  * <p>The file has applied its last entry, so that one is committed. If the stored entry there has
  * the same term, all entries before it are the committed ones too (Raft's log matching property).
  */
-record MirrorReplay(OrderedLogs stored, ChunkIndex.Conversion conversion, ProtocolRules rules) {
+record MirrorReplay(OrderedLogs stored, ChunkIndex live, ProtocolRules rules) {
 
   /** Stops early if the logs lack an entry. */
   void run(OpenMirror mirror, ReplicaState file, OpenMirror.Step step) {
@@ -23,8 +23,7 @@ record MirrorReplay(OrderedLogs stored, ChunkIndex.Conversion conversion, Protoc
         || last.term() != file.term()) {
       return;
     }
-    ChunkIndex chunks = new ChunkIndex(() -> mirror.standing().state(), rules);
-    chunks.convertWith(conversion);
+    ChunkIndex chunks = live.another(() -> mirror.standing().state());
     mirror.using(
         it -> new MirrorApplier(stored, chunks, it, rules),
         () -> {

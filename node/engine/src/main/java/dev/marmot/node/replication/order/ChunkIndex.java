@@ -2,6 +2,8 @@ package dev.marmot.node.replication.order;
 
 import com.google.protobuf.ByteString;
 import dev.marmot.proto.v1.Chunk;
+import dev.marmot.proto.v1.Record;
+import dev.marmot.proto.v1.ValuePiece;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.LogPosition;
 import dev.marmot.raft.OrderedLogs;
@@ -10,6 +12,7 @@ import dev.marmot.sqlite.ProtocolRules;
 import dev.marmot.sqlite.ProtocolRules.Rule;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.file.values.ValueFiles;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -33,6 +36,7 @@ public final class ChunkIndex {
   private final Outlines outlines = new Outlines();
   private final Set<Hold> holds = ConcurrentHashMap.newKeySet();
   private volatile @Nullable ReplicaState mirror;
+  private volatile @Nullable ValueFiles values;
   private volatile Conversion conversion = (id, rows) -> rows;
 
   /** Gives the stored rows of a change set the form that this version writes. Thread-safe. */
@@ -56,6 +60,19 @@ public final class ChunkIndex {
 
   public Conversion conversion() {
     return conversion;
+  }
+
+  /** Call it before the logs are read, unless rows are only looked at. */
+  public void keepValuesIn(ValueFiles files) {
+    values = files;
+  }
+
+  /** An index of other logs of this node. */
+  public ChunkIndex another(Supplier<ReplicaState> from) {
+    ChunkIndex other = new ChunkIndex(from, rules);
+    other.conversion = conversion;
+    other.values = values;
+    return other;
   }
 
   /** Notes the chunks of a committed entry of a data shard. Called in index order per shard. */
@@ -110,12 +127,12 @@ public final class ChunkIndex {
   }
 
   /**
-   * The chunks of a change set in order, for the caller to keep or change, read from the raft logs;
-   * empty while one is missing, or cannot be read at the moment.
+   * The first chunks of a change set in order, for the caller to keep or change, read from the raft
+   * logs; empty while one is missing, or cannot be read at the moment.
    */
   public Optional<List<Chunk>> read(OrderedLogs logs, ChangeSetId id, int count) {
     @Nullable Place[] known = places.get(id);
-    if (known == null || known.length != count) {
+    if (known == null || known.length < count) {
       return Optional.empty();
     }
     List<Chunk> found = new ArrayList<>(count);
@@ -134,6 +151,23 @@ public final class ChunkIndex {
       found.add(chunk.get());
     }
     return Optional.of(found);
+  }
+
+  /** Writes the large values of a change set to their files; false while a chunk cannot be read. */
+  public boolean readValues(OrderedLogs logs, ChangeSetId id, Record record) {
+    @Nullable Place[] known = places.get(id);
+    ValueFiles files = values;
+    int index = record.getChunks() - record.getValueChunks();
+    while (files != null && index < record.getChunks()) {
+      Place place = has(id, index) && known != null ? known[index] : null;
+      Optional<Chunk> chunk = place == null ? Optional.empty() : chunkAt(logs, place, id, index);
+      if (chunk.isEmpty()) {
+        return false;
+      }
+      ValuePiece piece = chunk.get().getValue();
+      index += files.add(piece) ? 1 + piece.getFollowing() : 1;
+    }
+    return true;
   }
 
   /** Empty when the entry cannot be had at the moment. */

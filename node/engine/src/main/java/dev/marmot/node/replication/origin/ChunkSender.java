@@ -35,7 +35,7 @@ final class ChunkSender {
         flight.stream()
             .flatMap(f -> f.pieces().stream())
             .filter(piece -> piece.attempt().isUnderWay())
-            .mapToLong(piece -> piece.compressed().size())
+            .mapToLong(piece -> piece.size())
             .sum();
     waits = false;
     for (InFlight f : flight) {
@@ -45,7 +45,7 @@ final class ChunkSender {
         } else if (piece.attempt().isDue(now) && underWay >= MOST_BYTES_UNDER_WAY) {
           waits = true;
         } else if (piece.attempt().isDue(now)) {
-          underWay += piece.compressed().size();
+          underWay += piece.size();
           if (piece.attempt().failures() > 0) {
             piece.moveTo(1 + piece.shard() % shards.getAsInt());
           }

@@ -9,15 +9,18 @@ import dev.marmot.proto.v1.DeferredKeys;
 import dev.marmot.proto.v1.Record;
 import dev.marmot.sqlite.CapturedChanges;
 import dev.marmot.sqlite.ChangeSetId;
+import dev.marmot.sqlite.LargeValue;
 import dev.marmot.sqlite.LogRow;
 import dev.marmot.sqlite.ProtocolRules;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.file.codec.ChangeSetCodec;
 import dev.marmot.sqlite.file.codec.Slicer;
+import dev.marmot.sqlite.file.values.ValueBytes;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 
@@ -51,16 +54,25 @@ public final class Cutter {
    * @param outlines is told of it
    */
   public InFlight cut(ChangeSetId id, CapturedChanges captured, Outlines outlines) {
-    return cut(id, captured, outlines, Record.newBuilder());
+    return cut(id, captured, Map.of(), outlines, Record.newBuilder());
   }
 
-  /** The same with a record that has the fields which do not follow from the changes. */
-  InFlight cut(ChangeSetId id, CapturedChanges captured, Outlines outlines, Record.Builder record) {
+  /**
+   * The same with a record that has the fields which do not follow from the changes, and with
+   * {@link NewValues}.
+   */
+  InFlight cut(
+      ChangeSetId id,
+      CapturedChanges captured,
+      Map<LargeValue, Long> values,
+      Outlines outlines,
+      Record.Builder record) {
     List<RowImage> outline = new ArrayList<>(captured.rows().size());
     InFlight f =
         cut(
             id,
             captured,
+            values,
             record,
             roomBeside(captured.deferred()),
             rows -> outline.addAll(ChangeSetCodec.outlines(rows)));
@@ -71,10 +83,15 @@ public final class Cutter {
   }
 
   /** A part of a large transaction: its record is small, and none of its rows stays in memory. */
-  InFlight part(ChangeSetId id, CapturedChanges captured, Record.Builder record) {
+  InFlight part(
+      ChangeSetId id,
+      CapturedChanges captured,
+      Map<LargeValue, Long> values,
+      Record.Builder record) {
     return cut(
         id,
         captured,
+        values,
         record
             .setJoined(!captured.complete())
             .setPlain(
@@ -87,6 +104,7 @@ public final class Cutter {
   private InFlight cut(
       ChangeSetId id,
       CapturedChanges captured,
+      Map<LargeValue, Long> values,
       Record.Builder record,
       Room room,
       Consumer<List<RowImage>> sliced) {
@@ -104,7 +122,8 @@ public final class Cutter {
         Slicer.slice(
             captured.rows(), rules.pieceBytes(), sliced.andThen(rows -> addPieces(pieces, rows)));
     boolean inline =
-        pieces.size() == 1
+        values.isEmpty()
+            && pieces.size() == 1
             && pieces.size() > schemaChunks
             && pieces.get(0).bytes().size() < room.rowBytes();
     record
@@ -130,9 +149,11 @@ public final class Cutter {
     if (inline) {
       record.setInlineRows(pieces.remove(0).bytes());
     }
-    Record done = record.setChunks(pieces.size()).build();
+    int valueChunks = values.keySet().stream().mapToInt(ValueBytes::pieces).sum();
+    Record done = record.setChunks(pieces.size() + valueChunks).setValueChunks(valueChunks).build();
     InFlight f = new InFlight(id, done, captured.rows().size(), bytes);
     pieces.forEach(piece -> f.addPiece(piece.bytes(), piece.continues(), piece.shard()));
+    values.forEach((value, keyHash) -> f.addValue(value, shardOf(keyHash, shards.getAsInt())));
     return f;
   }
 

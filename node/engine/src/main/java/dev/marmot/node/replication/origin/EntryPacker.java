@@ -21,12 +21,11 @@ public final class EntryPacker {
 
   public void add(InFlight f, Piece piece) {
     Chunk chunk =
-        Chunk.newBuilder()
+        piece
+            .content()
             .setId(f.id().toWire())
             .setIndex(piece.index())
             .setCount(f.pieces().size())
-            .setRows(piece.compressed())
-            .setContinues(piece.continues())
             .build();
     Draft draft = open.get(piece.shard());
     if (draft != null && draft.bytes + chunk.getSerializedSize() > MOST_BYTES) {

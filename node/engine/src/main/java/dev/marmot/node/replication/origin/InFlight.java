@@ -1,10 +1,15 @@
 package dev.marmot.node.replication.origin;
 
 import com.google.protobuf.ByteString;
+import dev.marmot.proto.v1.Chunk;
 import dev.marmot.proto.v1.Record;
 import dev.marmot.sqlite.ChangeSetId;
+import dev.marmot.sqlite.LargeValue;
+import dev.marmot.sqlite.file.values.ValueBytes;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
 
 /**
  * A change set of this node that is not decided yet: the same id and the same bytes at each retry.
@@ -30,8 +35,27 @@ public final class InFlight {
   }
 
   void addPiece(ByteString compressed, boolean continues, int shard) {
-    pieces.add(new Piece(pieces.size(), compressed, continues, shard));
-    bytes += compressed.size();
+    add(
+        () -> Chunk.newBuilder().setRows(compressed).setContinues(continues),
+        compressed.size(),
+        shard);
+  }
+
+  /** Its pieces are read whenever they are proposed. */
+  void addValue(LargeValue value, int shard) {
+    int count = ValueBytes.pieces(value);
+    IntStream.range(0, count)
+        .forEach(
+            i ->
+                add(
+                    () -> Chunk.newBuilder().setValue(ValueBytes.piece(value, i)),
+                    (int) (value.length() / count),
+                    shard));
+  }
+
+  private void add(Supplier<Chunk.Builder> content, int size, int shard) {
+    pieces.add(new Piece(pieces.size(), content, size, shard));
+    bytes += size;
   }
 
   ChangeSetId id() {
@@ -83,8 +107,9 @@ public final class InFlight {
   void dropCommittedChunks() {
     for (Piece piece : pieces) {
       if (piece.attempt.isCommitted()) {
-        bytes -= piece.compressed.size();
-        piece.compressed = ByteString.EMPTY;
+        bytes -= piece.size;
+        piece.size = 0;
+        piece.content = Chunk::newBuilder;
       }
     }
   }
@@ -93,15 +118,15 @@ public final class InFlight {
   public static final class Piece {
     private final int index;
 
-    private final boolean continues;
     private final Attempt attempt = new Attempt();
-    private ByteString compressed;
+    private Supplier<Chunk.Builder> content;
+    private int size;
     private int shard;
 
-    private Piece(int index, ByteString compressed, boolean continues, int shard) {
+    private Piece(int index, Supplier<Chunk.Builder> content, int size, int shard) {
       this.index = index;
-      this.compressed = compressed;
-      this.continues = continues;
+      this.content = content;
+      this.size = size;
       this.shard = shard;
     }
 
@@ -109,13 +134,12 @@ public final class InFlight {
       return index;
     }
 
-    ByteString compressed() {
-      return compressed;
+    Chunk.Builder content() {
+      return content.get();
     }
 
-    /** Whether the compressed frame goes on in the next chunk. */
-    boolean continues() {
-      return continues;
+    int size() {
+      return size;
     }
 
     Attempt attempt() {

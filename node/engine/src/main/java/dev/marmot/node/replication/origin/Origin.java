@@ -20,6 +20,7 @@ import dev.marmot.sqlite.CapturedChanges;
 import dev.marmot.sqlite.ChangeSetId;
 import dev.marmot.sqlite.ChangeSource;
 import dev.marmot.sqlite.EpochNumber;
+import dev.marmot.sqlite.LargeValue;
 import dev.marmot.sqlite.LogRow;
 import dev.marmot.sqlite.ProtocolRules;
 import dev.marmot.sqlite.ProtocolRules.Rule;
@@ -30,6 +31,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -75,6 +77,7 @@ public final class Origin {
   private LogRow newest = LogRow.NONE;
   private Attempt hello = new Attempt();
   private RecordSender recordSender;
+  private NewValues values;
   private volatile OwnWatermark watermark = new OwnWatermark();
   private boolean splitting;
   private boolean withholds;
@@ -120,6 +123,7 @@ public final class Origin {
     store.sendKeyStateIf(
         () -> decided.get().writers().hasOneWriter() && decided.get().writers().primary() == self);
     this.recordSender = new RecordSender(proposals, rules);
+    this.values = new NewValues(store::revives);
   }
 
   /** Opens a new epoch: what was in flight before is dead, its keys are still in the change log. */
@@ -139,6 +143,7 @@ public final class Origin {
     flight.land(f -> true);
     sentSchema.clear();
     watermark = new OwnWatermark();
+    values = new NewValues(store::revives);
     hello = new Attempt();
     recordSender = new RecordSender(proposals, rules);
   }
@@ -330,10 +335,11 @@ public final class Origin {
     if (changes.complete() && !changes.unfinished() && state.writers().mayWrite(self)) {
       watermark.take(changes.maxSeq()).ifPresent(record::setWatermark);
     }
+    Map<LargeValue, Long> fresh = values.of(changes, state.writers());
     InFlight next =
         joined
-            ? cutter.part(nextId(), changes, record)
-            : cutter.cut(nextId(), changes, outlines, record);
+            ? cutter.part(nextId(), changes, fresh, record)
+            : cutter.cut(nextId(), changes, fresh, outlines, record);
     flight.add(next);
     sentSchemaChange = !changes.schema().isEmpty();
     continuing = part;

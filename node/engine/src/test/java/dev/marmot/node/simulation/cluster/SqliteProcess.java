@@ -230,9 +230,7 @@ final class SqliteProcess implements AutoCloseable {
       }
       try {
         donation =
-            Donation.open(
-                new Donation.Donor(position(), logs, machine, chunks, MAX_ROWS, rules),
-                Donation.Purpose.ANOTHER_NODE);
+            Donation.open(new Donation.Donor(position(), logs, machine, chunks, MAX_ROWS, rules));
       } catch (SqliteReplicationException e) {
         if (!String.valueOf(e.getMessage()).contains("no mirror has its history")) {
           throw e;

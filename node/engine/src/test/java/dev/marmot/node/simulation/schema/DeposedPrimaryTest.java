@@ -10,6 +10,8 @@ import dev.marmot.sqlite.Conflict;
 import dev.marmot.sqlite.ProtocolRules.Rule;
 import dev.marmot.sqlite.apply.snapshot.StagedReplica;
 import dev.marmot.sqlite.file.bookkeeping.SchemaPace;
+import dev.marmot.sqlite.file.codec.Slicer;
+import dev.marmot.sqlite.file.values.ValueBytes;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -331,7 +333,7 @@ final class DeposedPrimaryTest {
   }
 
   @Test
-  void oversizedRow_isKeptInACopyOfTheFile_alsoAfterARestartOfTheClosedFile() throws Exception {
+  void largeRow_isLogged_alsoAfterARestartOfTheClosedFile() throws Exception {
     start(false, Set.of());
     write(1, "INSERT INTO users(name) VALUES(hex(zeroblob(5000000)))");
     work(1, 2);
@@ -344,12 +346,12 @@ final class DeposedPrimaryTest {
     work(1, 2);
 
     assertThat(rows(1)).containsExactly("1:ann");
-    assertThat(node(1).store().heldBackRows()).isZero();
-    try (SqlFile copy =
-        new SqlFile(
-            node(1).applier().fencing().last().orElseThrow().commits().copy().orElseThrow())) {
-      assertThat(copy.query("SELECT max(length(name)) FROM users")).containsExactly("10000000");
-    }
+    assertThat(node(1).conflicts())
+        .singleElement()
+        .matches(
+            it ->
+                ValueBytes.exist(it.conflict().losing())
+                    && Slicer.allBytes(it.conflict().losing()) > 10_000_000);
   }
 
   @Test

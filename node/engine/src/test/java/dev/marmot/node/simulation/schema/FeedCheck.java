@@ -16,6 +16,7 @@ import dev.marmot.sqlite.apply.snapshot.StagedReplica;
 import dev.marmot.sqlite.capture.patch.MergePolicy;
 import dev.marmot.sqlite.file.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.file.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.file.values.ValueFiles;
 import dev.marmot.sqlite.machine.store.SqliteReplicaStore;
 import dev.marmot.sqlite.mirror.storage.Mirror;
 import dev.marmot.sqlite.mirror.storage.MirrorReader;
@@ -113,10 +114,13 @@ final class FeedCheck {
 
   /** Whether it came to the end of the log. */
   private boolean live(Path file, BooleanSupplier dies) {
-    try (Mirror mirror = Mirror.open(file, OPTIONS)) {
+    ValueFiles values = ValueFiles.in(place.resolve("feed-values"));
+    ValueFiles.confineTo(null);
+    try (Mirror mirror = Mirror.open(file, OPTIONS.withValueFiles(values))) {
       mirror.feed(true);
       SharedLogs.Copy copy = logs.new Copy();
       ChunkIndex chunks = new ChunkIndex(mirror.replica()::state, ProtocolRules.ALL);
+      chunks.keepValuesIn(values);
       copy.deliver(Integer.MAX_VALUE, new ChunkListener(chunks));
       MirrorApplier applier =
           new MirrorApplier(copy, chunks, new Mortal(mirror, dies), ProtocolRules.ALL);

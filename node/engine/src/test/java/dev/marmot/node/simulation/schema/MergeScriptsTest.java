@@ -87,6 +87,7 @@ final class MergeScriptsTest {
     read("/size-rules.txt", scripts);
     read("/migration-rules.txt", scripts);
     read("/excluded-rules.txt", scripts);
+    read("/value-rules.txt", scripts);
     return scripts;
   }
 

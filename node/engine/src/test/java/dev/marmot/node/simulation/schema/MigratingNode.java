@@ -16,6 +16,7 @@ import dev.marmot.node.replication.order.ChunkIndex;
 import dev.marmot.node.replication.order.DecidedAhead;
 import dev.marmot.node.replication.origin.Origin;
 import dev.marmot.node.replication.origin.OriginOptions;
+import dev.marmot.node.replication.retention.ValueSweep;
 import dev.marmot.node.simulation.cluster.Interrupted;
 import dev.marmot.node.simulation.cluster.UncertainTables;
 import dev.marmot.node.simulation.cluster.VirtualTime;
@@ -41,6 +42,7 @@ import dev.marmot.sqlite.file.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.file.keys.KeyOwner;
 import dev.marmot.sqlite.file.settings.ClusterSettings;
 import dev.marmot.sqlite.file.settings.SharedOptions;
+import dev.marmot.sqlite.file.values.ValueFiles;
 import dev.marmot.sqlite.machine.ReplicaStore;
 import dev.marmot.sqlite.machine.SqliteStateMachine;
 import dev.marmot.sqlite.machine.store.SqliteReplicaStore;
@@ -235,8 +237,7 @@ final class MigratingNode implements AutoCloseable {
             new SqliteStateMachine(id, now.store(), rules),
             now.chunks(),
             MAX_ROWS,
-            rules),
-        Donation.Purpose.ANOTHER_NODE);
+            rules));
   }
 
   /** A snapshot at the file's position. */
@@ -272,14 +273,28 @@ final class MigratingNode implements AutoCloseable {
     if (current == null) {
       throw new IllegalStateException("node " + id + " is down");
     }
+    ValueFiles.confineTo(current.store().options().valueFiles().orElseThrow());
     return current;
+  }
+
+  Path valueDirectory() {
+    return Path.of(file + "-values");
+  }
+
+  /** Deletes at once the large values that nothing names. */
+  void sweep() {
+    ValueSweep sweep = new ValueSweep(life().store(), life().chunks(), () -> {});
+    sweep.round();
+    sweep.round();
   }
 
   void start() {
 
     StoreOptions options =
         new StoreOptions("n" + id, TablePatterns.NONE, 100_000, Duration.ofSeconds(1), clock)
-            .withSchema(pace.with(new VirtualTime()));
+            .withSchema(pace.with(new VirtualTime()))
+            .withValueFiles(ValueFiles.in(valueDirectory()));
+    ValueFiles.confineTo(options.valueFiles().orElseThrow());
     SqliteReplicaStore real = SqliteReplicaStore.open(file, configured.apply(options));
     Interrupted interrupted = new Interrupted(powerLosses ? application::synced : () -> {});
     ReplicaStore store = interrupted.around(real);
@@ -452,6 +467,9 @@ final class MigratingNode implements AutoCloseable {
     boolean more = true;
     while (more) {
       more = life().applier().step() || life().applier().settle();
+    }
+    if (Files.exists(valueDirectory())) {
+      sweep();
     }
   }
 
@@ -661,6 +679,7 @@ final class MigratingNode implements AutoCloseable {
     if (isUp()) {
       kill();
     }
+    ValueFiles.confineTo(null);
     application.close();
   }
 

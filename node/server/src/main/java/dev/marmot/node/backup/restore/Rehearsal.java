@@ -50,8 +50,7 @@ final class Rehearsal {
   }
 
   private SqliteReplicaStore open(Path copy) {
-    return SqliteReplicaStore.open(
-        copy, StoreOptions.defaults(options.name() + "-preview").withExcluded(options.excluded()));
+    return SqliteReplicaStore.open(copy, options.ofPreview());
   }
 
   /** Only compares, and counts also what a restore would leave out. */
@@ -68,7 +67,7 @@ final class Rehearsal {
       prepare(copy);
       RestorePlan plan = plan(copy, backup);
       Map<String, Rows> before = differences(copy, backup);
-      refuseLargeRows(before);
+
       Map<String, Rows> after = before;
       Set<String> indexes = new TreeSet<>();
       if (!before.isEmpty() || !plan.changes().isEmpty()) {
@@ -121,17 +120,6 @@ final class Rehearsal {
       var unused = new RowWriter(copy, store).write(backup, Restoration.Mode.REPLACE);
     }
     return differences(copy, backup);
-  }
-
-  private void refuseLargeRows(Map<String, Rows> differing) {
-    differing.forEach(
-        (table, rows) -> {
-          if (rows.largestBytes() > options.maxRowBytes() && !refused.contains(table)) {
-            throw RestoreSource.invalid(
-                "table %s has a row of %,d bytes in the backup, and --max-row-bytes is %,d; raise that, or delete the row from a copy of the backup"
-                    .formatted(table, rows.largestBytes(), options.maxRowBytes()));
-          }
-        });
   }
 
   private static DataChanges.Builder changes(

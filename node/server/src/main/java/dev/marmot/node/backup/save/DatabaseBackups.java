@@ -39,8 +39,7 @@ public record DatabaseBackups(Replicator replicator, String version) implements 
           SnapshotInfo info = SnapshotFile.save(snapshot, target, version, Instant.now(), replace);
           return SaveSnapshotReply.newBuilder()
               .setTables(info.tables().size())
-              .setHeldRows(info.heldRows())
-              .setUnsentRows(info.unsentRows());
+              .setHeldRows(info.heldRows());
         });
   }
 
@@ -52,7 +51,7 @@ public record DatabaseBackups(Replicator replicator, String version) implements 
   private SqliteSnapshot snapshot(Optional<Duration> timeout, LongWork.Task task)
       throws InterruptedException {
     task.step("copying the database");
-    try (Donation donation = replicator.donate(Donation.Purpose.BACKUP)) {
+    try (Donation donation = replicator.donate()) {
       long began = System.nanoTime();
       long moved = began;
       long position = replicator.newestPosition();

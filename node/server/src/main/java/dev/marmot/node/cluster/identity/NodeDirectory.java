@@ -8,6 +8,7 @@ import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.raft.file.DurableFile;
 import dev.marmot.sqlite.FileFaults;
 import dev.marmot.sqlite.file.db.PrivateFiles;
+import dev.marmot.sqlite.file.values.ValueFiles;
 import dev.marmot.sqlite.machine.store.Placeholder;
 import java.io.Closeable;
 import java.io.File;
@@ -203,6 +204,11 @@ public final class NodeDirectory implements AutoCloseable {
   /** Where snapshots are made, and kept while they come. */
   public Path snapshots() {
     return path.resolve("snapshots");
+  }
+
+  /** The bytes of the large values that its logs and rows in flight name. */
+  public ValueFiles values() {
+    return ValueFiles.in(path.resolve("values"));
   }
 
   /** The conflict archive: lost rows that no longer fit the conflict log. Created durably. */

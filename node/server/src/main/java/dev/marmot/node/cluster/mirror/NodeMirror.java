@@ -9,7 +9,9 @@ import dev.marmot.node.replication.mirror.MirrorFiles;
 import dev.marmot.node.replication.mirror.MirrorKeeper;
 import dev.marmot.node.replication.mirror.MirrorUses;
 import dev.marmot.node.replication.mirror.MirrorView;
+import dev.marmot.node.replication.retention.ValueSweep;
 import dev.marmot.proto.v1.Fence;
+import dev.marmot.raft.JobThread;
 import dev.marmot.raft.LogId;
 import dev.marmot.raft.RaftNode;
 import dev.marmot.raft.ratis.disk.StoredLogs;
@@ -23,6 +25,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 
@@ -37,12 +40,15 @@ public final class NodeMirror implements MirrorUses, AutoCloseable {
   /** Without readers, only own change sets are left to this thread, and nothing waits for them. */
   private static final Duration UNREAD_GATHER = Duration.ofMillis(200);
 
+  private static final Duration SWEEP = Duration.ofSeconds(30);
+
   private final NodeConfig config;
   private final SqliteReplicaStore store;
   private final Replicator replicator;
   private final RaftNode raft;
   private final MirrorKeeper keeper;
   private final Loop loop;
+  private final ScheduledExecutorService sweeper;
 
   private volatile BiConsumer<Fence, Path> onFence = (fence, mirror) -> {};
   private volatile Duration gather = Duration.ZERO;
@@ -80,6 +86,7 @@ public final class NodeMirror implements MirrorUses, AutoCloseable {
         throw e;
       }
     }
+    this.sweeper = JobThread.open(config.self() + "-values");
     replicator.follow(keeper);
     replicator.onEntry(
         () -> {
@@ -101,6 +108,13 @@ public final class NodeMirror implements MirrorUses, AutoCloseable {
   /** Call it once the node replicates. */
   public void start() {
     loop.start();
+    ValueSweep sweep = new ValueSweep(store, replicator.chunks(), this::awaitWork);
+    JobThread.repeat(sweeper, "deleting large values", SWEEP, SWEEP, sweep::round);
+  }
+
+  private void awaitWork() {
+    var unused = replicator.between(() -> {}).toCompletableFuture().join();
+    keeper.awaitIdle();
   }
 
   private long step() throws InterruptedException {
@@ -208,6 +222,7 @@ public final class NodeMirror implements MirrorUses, AutoCloseable {
 
   @Override
   public void close() {
+    sweeper.shutdownNow();
     loop.close();
     keeper.close();
   }

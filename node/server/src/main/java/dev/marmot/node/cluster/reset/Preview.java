@@ -71,8 +71,7 @@ public final class Preview {
   }
 
   private ResetReply compare(Path copy, SqliteSnapshot cluster) {
-    StoreOptions plain =
-        StoreOptions.defaults(options.name() + "-preview").withExcluded(options.excluded());
+    StoreOptions plain = options.ofPreview();
     Map<String, Long> rows;
     try (SqliteReplicaStore store = SqliteReplicaStore.open(copy, plain)) {
       rows = store.restore(cluster, true);

@@ -15,9 +15,11 @@ import dev.marmot.raft.NodeId;
 import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.PeerMethod;
 import dev.marmot.raft.RaftNode;
+import dev.marmot.sqlite.LargeValue;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.file.codec.ChangeSetCodec;
 import dev.marmot.sqlite.file.codec.Slicer;
+import dev.marmot.sqlite.file.values.ValueBytes;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -100,8 +102,10 @@ public final class MirrorSurvey {
         replicator.mirror().rows(ChangeSetCodec.decode(request.getKeys().toByteArray()));
     List<RowImage> rows = new ArrayList<>();
     long bytes = 0;
-    for (RowImage row : known.rows()) {
-      if (bytes < MOST_ROW_BYTES) {
+    for (RowImage named : known.rows()) {
+      RowImage row =
+          bytes < MOST_ROW_BYTES ? ValueBytes.inMemory(named, ValueBytes.MAX_ROW_BYTES) : named;
+      if (bytes < MOST_ROW_BYTES && LargeValue.among(row.values()).isEmpty()) {
         rows.add(row);
         bytes += Slicer.rawBytes(row);
       }

@@ -169,16 +169,10 @@ public final class Recovery implements AutoCloseable {
               : "no other member has a database; to go on with this file, stop the node, run `marmot cleanup`, move the raft directory aside, and start without --adopt";
       return;
     }
-    boolean allHoldBack = allReachable();
     for (NodeId donor : donors) {
-      Outcome outcome = attempt(donor, needed.getAsLong(), false);
-      if (outcome == Outcome.INSTALLED) {
+      if (installs(donor, needed.getAsLong())) {
         return;
       }
-      allHoldBack &= outcome == Outcome.HOLDS_BACK;
-    }
-    if (allHoldBack) {
-      var unused = attempt(donors.get(0), needed.getAsLong(), true);
     }
   }
 
@@ -214,30 +208,14 @@ public final class Recovery implements AutoCloseable {
     }
   }
 
-  /** What came of asking a donor. */
-  private enum Outcome {
-    INSTALLED,
-    HOLDS_BACK,
-    FAILED
-  }
-
-  /** Whether no node is away that might know what those that answer do not. */
-  private boolean allReachable() {
-    return raft.servers().stream()
-        .map(Member::id)
-        .filter(member -> !member.equals(self))
-        .allMatch(member -> peers.peer(member).filter(Peer::reachable).isPresent());
-  }
-
-  private Outcome attempt(NodeId donor, long needed, boolean lastResort)
-      throws InterruptedException {
+  private boolean installs(NodeId donor, long needed) throws InterruptedException {
     try {
-      install(donor, needed, lastResort);
-      return Outcome.INSTALLED;
+      install(donor, needed);
+      return true;
     } catch (IOException | RuntimeException e) {
       problem = "node %d: %s".formatted(donor.value(), e.getMessage());
       log.atWarn().addKeyValue("donor", donor).setCause(e).log("no snapshot from this node");
-      return e instanceof LargeRowsException ? Outcome.HOLDS_BACK : Outcome.FAILED;
+      return false;
     }
   }
 
@@ -281,14 +259,12 @@ public final class Recovery implements AutoCloseable {
     return donors;
   }
 
-  private void install(NodeId donor, long needed, boolean lastResort)
-      throws IOException, InterruptedException {
+  private void install(NodeId donor, long needed) throws IOException, InterruptedException {
     log.atInfo().addKeyValue("donor", donor).addKeyValue("needed", needed).log("fetching snapshot");
     SnapshotFetch fetch =
         new SnapshotFetch(raft.to(donor), directory, target -> PageCopy.copy(database, target));
     fetch
         .telling(done -> coming = ", fetching it from %s: %s".formatted(donor, done))
-        .asLastResort(lastResort)
         .whileDonorWaits(ORDERED_WITHIN, position -> goOnBefore(donor, position));
     SqliteSnapshot snapshot;
     try {

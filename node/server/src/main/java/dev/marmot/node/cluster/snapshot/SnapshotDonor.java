@@ -1,7 +1,6 @@
 package dev.marmot.node.cluster.snapshot;
 
 import dev.marmot.node.replication.Donation;
-import dev.marmot.node.replication.Donation.Purpose;
 import dev.marmot.proto.v1.SnapshotBlock;
 import dev.marmot.proto.v1.SnapshotBlockRequest;
 import dev.marmot.proto.v1.SnapshotManifest;
@@ -23,9 +22,8 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
-import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,8 +49,7 @@ public final class SnapshotDonor implements AutoCloseable {
   private static final Duration KEEP = Duration.ofMinutes(10);
 
   private final int self;
-  private final Function<Purpose, Donation> donate;
-  private final IntSupplier heldBackRows;
+  private final Supplier<Donation> donate;
   private final LongSupplier position;
   private final ScheduledExecutorService thread;
 
@@ -78,17 +75,12 @@ public final class SnapshotDonor implements AutoCloseable {
 
   /**
    * @param donate begins a snapshot of this node
-   * @param heldBackRows how many rows it has that are too large to be sent
    * @param position where this node stands
    */
-  public SnapshotDonor(
-      int self,
-      Function<Purpose, Donation> donate,
-      IntSupplier heldBackRows,
-      LongSupplier position) {
+  public SnapshotDonor(int self, Supplier<Donation> donate, LongSupplier position) {
     this.self = self;
     this.donate = donate;
-    this.heldBackRows = heldBackRows;
+
     this.position = position;
     this.thread = JobThread.open("n" + self + "-snapshots");
     this.maker = JobThread.open("n" + self + "-snapshot-maker");
@@ -105,16 +97,10 @@ public final class SnapshotDonor implements AutoCloseable {
 
   private SnapshotReply open(SnapshotRequest request) {
     SnapshotReply.Builder reply = SnapshotReply.newBuilder();
-    int heldBack = request.getLastResort() ? 0 : heldBackRows.getAsInt();
-    Ready now =
-        heldBack > 0 && !making
-            ? made(request.getPosition())
-            : offer(request.getPosition(), request.getLastResort());
+    Ready now = offer(request.getPosition());
     reply.setCopying(copying).setWaiting(making && waiting).setPosition(position.getAsLong());
     if (now != null) {
       reply.setManifest(now.manifest());
-    } else if (!making) {
-      reply.setHeldBack(heldBack);
     }
     return reply.build();
   }
@@ -136,17 +122,11 @@ public final class SnapshotDonor implements AutoCloseable {
     }
   }
 
-  /** The snapshot, when there is one that is new enough. */
-  private @Nullable Ready made(long position) {
+  /** The snapshot, when there is one that is new enough; else one is made from now on. */
+  private @Nullable Ready offer(long position) {
     lastAskedNanos = System.nanoTime();
     Ready now = ready;
-    return now != null && now.snapshot().state().position() >= position ? now : null;
-  }
-
-  /** The same, and else one is made from now on. */
-  private @Nullable Ready offer(long position, boolean lastResort) {
-    Ready now = made(position);
-    if (now != null) {
+    if (now != null && now.snapshot().state().position() >= position) {
       return now;
     }
     RuntimeException failed = failure;
@@ -163,15 +143,15 @@ public final class SnapshotDonor implements AutoCloseable {
       copying = true;
       waiting = false;
       unwanted = false;
-      maker.execute(() -> begin(lastResort ? Purpose.LAST_RESORT : Purpose.ANOTHER_NODE));
+      maker.execute(this::begin);
     }
     return null;
   }
 
   /** Copies the file, which takes as long as that takes; on the maker's thread. */
-  private void begin(Purpose purpose) {
+  private void begin() {
     try {
-      Donation current = donate.apply(purpose);
+      Donation current = donate.get();
       copying = false;
       make(current);
     } catch (RuntimeException e) {

@@ -46,7 +46,6 @@ public final class SnapshotFetch {
   private Consumer<String> progress = done -> {};
   private Duration usually = Duration.ZERO;
   private LongConsumer donorWaits = position -> {};
-  private boolean lastResort;
 
   /** What to begin with, so that only the blocks that differ are sent. */
   @FunctionalInterface
@@ -66,12 +65,6 @@ public final class SnapshotFetch {
     this.donor = donor;
     this.directory = directory;
     this.start = start;
-  }
-
-  /** Whether nobody else can give a snapshot: then the donor withdraws what it could not send. */
-  public SnapshotFetch asLastResort(boolean nobodyElse) {
-    lastResort = nobodyElse;
-    return this;
   }
 
   /** Tells how far it is, as in {@code 12 of 80 MiB}. */
@@ -94,7 +87,6 @@ public final class SnapshotFetch {
    * Fetches a snapshot at this position or later; waits while the donor makes it.
    *
    * @param limit how long the donor may take to complete it, once it has copied its file
-   * @throws LargeRowsException when another node should be asked first
    * @throws IOException when it cannot be had from this donor; what came is kept
    */
   public SqliteSnapshot fetch(long position, Duration limit)
@@ -171,8 +163,7 @@ public final class SnapshotFetch {
 
   private SnapshotManifest manifest(long position, Duration limit)
       throws IOException, InterruptedException {
-    SnapshotRequest request =
-        SnapshotRequest.newBuilder().setPosition(position).setLastResort(lastResort).build();
+    SnapshotRequest request = SnapshotRequest.newBuilder().setPosition(position).build();
     long end = System.nanoTime() + limit.toNanos();
     OptionalLong waitsSince = OptionalLong.empty();
     while (true) {
@@ -180,9 +171,7 @@ public final class SnapshotFetch {
       if (reply.hasManifest()) {
         return reply.getManifest();
       }
-      if (reply.getHeldBack() > 0) {
-        throw new LargeRowsException(reply.getHeldBack());
-      }
+
       waitsSince = tellOfWaiting(reply, waitsSince);
       if (reply.getCopying()) {
         end = System.nanoTime() + limit.toNanos(); // a large file takes its time

@@ -24,6 +24,7 @@ final class FileOptions {
         .withExcluded(replication.excluded())
         .withMaxRowBytes(replication.maxRowBytes())
         .withConflictRows(config.retained()::conflictRows)
+        .withValueFiles(directory.values())
         .withStaging(directory.snapshots())
         .withKeysOf(keyOwner(config))
         .withSchema(new SchemaPace(SchemaPace.GAP, replication.schemaMaxHold()));

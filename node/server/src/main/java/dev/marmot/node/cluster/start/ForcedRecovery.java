@@ -173,7 +173,9 @@ public final class ForcedRecovery implements AutoCloseable {
                   .formatted(database, directory.path()));
     }
     StoreOptions options =
-        StoreOptions.defaults("n" + identity.getNodeId()).withStaging(directory.snapshots());
+        StoreOptions.defaults("n" + identity.getNodeId())
+            .withStaging(directory.snapshots())
+            .withValueFiles(directory.values());
     return new SurvivingData.Database(
         found.get(),
         new Completeness(found.get().state()),

@@ -1,7 +1,6 @@
 package dev.marmot.node.cluster.start;
 
 import dev.marmot.node.cluster.peer.MembershipCalls;
-import dev.marmot.node.cluster.snapshot.LargeRowsException;
 import dev.marmot.node.cluster.snapshot.SnapshotFetch;
 import dev.marmot.node.config.Address;
 import dev.marmot.node.config.NodeConfig;
@@ -182,32 +181,23 @@ public final class Introduction {
               .formatted(target.database()));
     }
     IOException last = new IOException("not asked");
-    boolean allHoldBack = true;
+
     for (Address member : members) {
       try {
-        bring(member, false, directory, target, progress);
+        bring(member, directory, target, progress);
         return;
       } catch (IOException e) {
         last = new IOException(member + ": " + e.getMessage(), e);
-        allHoldBack &= e instanceof LargeRowsException;
       }
     }
-    if (allHoldBack) {
-      bring(members.get(0), true, directory, target, progress);
-      return;
-    }
+
     throw new IOException(
         "cannot download the database %s from another node: %s; start when one is up"
             .formatted(target.database(), last.getMessage()),
         last);
   }
 
-  private void bring(
-      Address member,
-      boolean lastResort,
-      Path directory,
-      Placeholder target,
-      Consumer<String> progress)
+  private void bring(Address member, Path directory, Placeholder target, Consumer<String> progress)
       throws IOException {
     try (PeerClient client = new PeerClient(self, trust, member.host(), member.port())) {
       String from = "downloading the database from " + member + ": ";
@@ -215,7 +205,6 @@ public final class Introduction {
       target.place(
           new SnapshotFetch(client::call, directory, SnapshotFetch.Start.EMPTY)
               .telling(done -> progress.accept(from + done))
-              .asLastResort(lastResort)
               .fetch(-1, DONOR));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -59,7 +59,9 @@ public interface WritableReplica extends Replica {
   Supplier<CompletableFuture<Long>> begin();
 
   /** Why a handover would lose data. */
-  Optional<String> handoverObstacle();
+  default Optional<String> handoverObstacle() {
+    return Optional.empty();
+  }
 
   /**
    * Completes when it has checked that the other nodes get all that its files hold.

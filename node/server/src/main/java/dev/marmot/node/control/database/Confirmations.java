@@ -3,7 +3,6 @@ package dev.marmot.node.control.database;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.replication.Replicator;
-import dev.marmot.sqlite.capture.OversizedWrite;
 import dev.marmot.sqlite.file.db.WaitingClients;
 import dev.marmot.sqlite.machine.store.SqliteReplicaStore;
 import java.util.Map;
@@ -63,14 +62,13 @@ final class Confirmations {
   /** For the commits from now on. */
   Supplier<CompletableFuture<Long>> begin() {
     BooleanSupplier receipt = replicator.receipt();
-    Optional<OversizedWrite> before = store.lastOversizedWrite();
+
     Map<String, Long> keyless = store.writesWithoutKey();
     return () -> {
       clients.add();
       CompletableFuture<Long> confirmed =
-          flush(receipt)
-              .thenApply(position -> unlessOversized(before, position))
-              .thenApply(position -> unlessKeyless(keyless, position));
+          flush(receipt).thenApply(position -> unlessKeyless(keyless, position));
+
       var unused = confirmed.whenComplete((position, failure) -> clients.remove(failure == null));
       return confirmed;
     };
@@ -100,17 +98,6 @@ final class Confirmations {
                         .formatted(table));
               }
             });
-    return position;
-  }
-
-  private long unlessOversized(Optional<OversizedWrite> before, long position) {
-    Optional<OversizedWrite> now = store.lastOversizedWrite();
-    if (now.isPresent() && !now.equals(before)) {
-      throw new ControlException(
-          Kind.FAILED,
-          "cannot replicate %s: it is larger than --max-row-bytes; make it smaller, delete it, or raise that limit on all nodes"
-              .formatted(now.get().describe()));
-    }
     return position;
   }
 }

@@ -263,14 +263,6 @@ public final class DatabaseReplica implements WritableReplica {
   }
 
   @Override
-  public Optional<String> handoverObstacle() {
-    return store.heldBackRows() > 0
-        ? Optional.of(
-            "node %d has oversized rows that no other node has; see `marmot held`".formatted(self))
-        : Optional.empty();
-  }
-
-  @Override
   public void prepareHandover() {
     store.sync(); // after a power loss the file must still refuse
     store.schema().compareBeforeConfirming(); // a standby cannot send what a rebuild has left out

@@ -1,8 +1,10 @@
 package dev.marmot.node.control.handler;
 
 import dev.marmot.proto.v1.ColumnValue;
+import dev.marmot.sqlite.LargeValue;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.file.values.ValueBytes;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.Charset;
@@ -67,6 +69,11 @@ final class ColumnText {
       text(text.bytes(), to.setStorageClass("TEXT"));
     } else if (value instanceof SqliteValue.Blob blob) {
       hex(blob.bytes(), to.setStorageClass("BLOB"));
+    } else if (value instanceof LargeValue large) {
+      byte[] start = ValueBytes.exist(large) ? ValueBytes.read(large, 0, VALUE_BYTES) : new byte[0];
+      // The cut may have split a character.
+      render(large.with(large.text() ? new String(start, charset).getBytes(charset) : start), to);
+      to.setTruncated(true).setSha256(large.digest().toString());
     } else {
       to.setStorageClass("NULL");
     }

@@ -7,11 +7,9 @@ import dev.marmot.node.replication.Replicator;
 import dev.marmot.proto.v1.HeldEntry;
 import dev.marmot.proto.v1.HeldReply;
 import dev.marmot.proto.v1.HeldRequest;
-import dev.marmot.proto.v1.NotSentRow;
 import dev.marmot.proto.v1.RetryReply;
 import dev.marmot.proto.v1.RetryRequest;
 import dev.marmot.sqlite.Held;
-import dev.marmot.sqlite.HeldBackRow;
 import dev.marmot.sqlite.machine.store.SqliteReplicaStore;
 import java.nio.charset.Charset;
 import java.time.Duration;
@@ -37,12 +35,7 @@ final class HeldRowsHandler {
     int limit = Limits.page(request.getAfter(), request.getLimit());
     Charset charset = store.charset();
     HeldReply.Builder reply = HeldReply.newBuilder().setTotal(store.kept().counts().held());
-    if (request.getAfter() == 0) {
-      reply.setNotSentTotal(store.heldBackRows());
-      store.kept().notSent().stream()
-          .filter(row -> ConflictsHandler.fits(request.getTable(), row.key().table()))
-          .forEach(row -> reply.addNotSent(notSent(row, new ColumnText(charset))));
-    }
+
     int[] bytes = {0};
     store
         .kept()
@@ -62,15 +55,6 @@ final class HeldRowsHandler {
               return true;
             });
     return reply.build();
-  }
-
-  private static NotSentRow notSent(HeldBackRow row, ColumnText text) {
-    return NotSentRow.newBuilder()
-        .setSinceMillis(row.sinceMillis())
-        .setTable(row.key().table())
-        .addAllKey(text.key(row.key()))
-        .setBytes(row.bytes())
-        .build();
   }
 
   static HeldEntry entry(Held held, long sinceMillis, ColumnText text) {
@@ -93,12 +77,7 @@ final class HeldRowsHandler {
     if (held > 0) {
       warnings.add(heldWarning(held));
     }
-    int notSent = store.heldBackRows();
-    if (notSent > 0) {
-      warnings.add(
-          "%d %s larger than max-row-bytes and not sent; see marmot held"
-              .formatted(notSent, notSent == 1 ? "row is" : "rows are"));
-    }
+
     return warnings;
   }
 

@@ -8,7 +8,7 @@ import com.google.protobuf.ByteString;
  * @param id the same whenever and wherever this event is delivered to this sink
  * @param position in the order log; the events of one position are one transaction
  * @param history the life of the cluster to which the position belongs
- * @param table of a row; empty for the other kinds
+ * @param table of a row or value; empty for the other kinds
  * @param keyHash of a row's table and key, to spread rows over partitions; else 0
  * @param json one object in UTF-8, without a line break
  */
@@ -25,6 +25,8 @@ public record ChangeEvent(
     BEGIN,
     SCHEMA,
     ROW,
+    /** A piece of a large value, ahead of its row. */
+    VALUE,
     END
   }
 }

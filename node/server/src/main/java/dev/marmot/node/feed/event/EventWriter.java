@@ -7,8 +7,9 @@ import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import dev.marmot.node.feed.event.ChangeEvent.Kind;
 import dev.marmot.proto.v1.FeedPiece;
-import dev.marmot.sqlite.RowImage;
+import dev.marmot.proto.v1.FeedValue;
 import dev.marmot.sqlite.file.codec.SchemaCodec;
+import dev.marmot.sqlite.file.values.ValueBytes;
 import dev.marmot.sqlite.mirror.storage.RowChange;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -22,7 +23,6 @@ import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Makes events of the pieces of the feed, in their order, and hands them on in batches of bounded
@@ -99,14 +99,18 @@ public final class EventWriter {
               SchemaCodec.decode(piece.getSchemaAfter().toByteArray()),
               filter,
               values);
-      emit(piece, Kind.SCHEMA, null, schema::write);
+      emit(piece, Kind.SCHEMA, "", 0, schema::write);
+    }
+    if (piece.hasValue()) {
+      value(piece, piece.getValue());
     }
     rows(piece, RowChange.of(piece));
     if (piece.getLast() && count > 0) {
       emit(
           piece,
           Kind.END,
-          null,
+          "",
+          0,
           json -> {
             json.writeStringField("status", "END");
             json.writeNumberField("event_count", count - 1);
@@ -132,21 +136,47 @@ public final class EventWriter {
     for (RowChange change : changes) {
       if (filter.passes(change.operation())) {
         begin(piece);
-        emit(piece, Kind.ROW, change.after(), json -> rows.write(json, change));
+        emit(
+            piece,
+            Kind.ROW,
+            change.after().table(),
+            change.after().keyHash(),
+            json -> rows.write(json, change));
       }
     }
+  }
+
+  private void value(FeedPiece piece, FeedValue value) {
+    if (!filter.tables().match(value.getTable())
+        || !filter.passes(value.getOperation().charAt(0))
+        || filter.treatment(value.getTable(), value.getColumn()) != EventFilter.Treatment.SHOWN) {
+      return;
+    }
+    begin(piece);
+    emit(
+        piece,
+        Kind.VALUE,
+        value.getTable(),
+        value.getKeyHash(),
+        json -> {
+          json.writeObjectFieldStart("value");
+          ValueJson.writeFields(json, ValueBytes.of(value.getPiece()));
+          json.writeNumberField("offset", value.getPiece().getOffset());
+          json.writeBinaryField("bytes", ValueBytes.bytes(value.getPiece()));
+          json.writeEndObject();
+        });
   }
 
   private void begin(FeedPiece piece) {
     if (count == 0) {
       attempt = isSnapshot(piece) ? ":%08x".formatted(ThreadLocalRandom.current().nextInt()) : "";
-      emit(piece, Kind.BEGIN, null, json -> json.writeStringField("status", "BEGIN"));
+      emit(piece, Kind.BEGIN, "", 0, json -> json.writeStringField("status", "BEGIN"));
     }
   }
 
-  private void emit(FeedPiece piece, Kind kind, @Nullable RowImage row, Fields fields) {
+  private void emit(FeedPiece piece, Kind kind, String table, long keyHash, Fields fields) {
     String id = position(piece) + ":" + count + attempt;
-    String table = row == null ? "" : row.table();
+
     ByteString.Output out = ByteString.newOutput();
     try (JsonGenerator json = JSON.createGenerator(out)) { // it ends the objects that are open
       json.writeStartObject();
@@ -165,13 +195,7 @@ public final class EventWriter {
     count++;
     batch.add(
         new ChangeEvent(
-            kind,
-            id,
-            position(piece),
-            source.history(),
-            table,
-            row == null ? 0 : row.keyHash(),
-            out.toByteString()));
+            kind, id, position(piece), source.history(), table, keyHash, out.toByteString()));
     bytes += out.size();
     if (bytes >= BATCH_BYTES) {
       flush();

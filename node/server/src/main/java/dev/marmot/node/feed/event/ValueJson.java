@@ -3,6 +3,7 @@ package dev.marmot.node.feed.event;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.google.common.hash.HashFunction;
 import com.google.common.hash.Hashing;
+import dev.marmot.sqlite.LargeValue;
 import dev.marmot.sqlite.SqliteValue;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -46,11 +47,22 @@ final class ValueJson {
       } else {
         tagged(json, "real", Double.toString(real.value()));
       }
+    } else if (value instanceof LargeValue large) {
+      json.writeStartObject();
+      writeFields(json, large);
+      json.writeEndObject();
     } else if (value instanceof SqliteValue.Text text) {
       text(json, text.bytes());
     } else {
       tagged(json, "blob", Base64.getEncoder().encodeToString(bytes(value)));
     }
+  }
+
+  /** Names a value whose bytes come in events of their own. */
+  static void writeFields(JsonGenerator json, LargeValue value) throws IOException {
+    json.writeStringField("large", value.text() ? "text" : "blob");
+    json.writeStringField("sha256", value.digest().toString());
+    json.writeNumberField("length", value.length());
   }
 
   private void text(JsonGenerator json, byte[] bytes) throws IOException {
@@ -74,6 +86,9 @@ final class ValueJson {
     }
     if (value instanceof SqliteValue.Real real) {
       return ByteBuffer.allocate(Double.BYTES).putDouble(real.value()).array();
+    }
+    if (value instanceof LargeValue large) {
+      return large.digest().asBytes();
     }
     return value instanceof SqliteValue.Text text
         ? text.bytes()

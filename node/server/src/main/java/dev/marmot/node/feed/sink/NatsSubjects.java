@@ -25,12 +25,12 @@ record NatsSubjects(String template, int shards) {
   String of(ChangeEvent event) {
     String table =
         switch (event.kind()) {
-          case ROW -> token(event.table());
+          case ROW, VALUE -> token(event.table());
           case SCHEMA -> "_schema";
           case BEGIN, END -> "_transaction";
         };
     long shard =
-        event.kind() == ChangeEvent.Kind.ROW
+        event.kind() == ChangeEvent.Kind.ROW || event.kind() == ChangeEvent.Kind.VALUE
             ? 1 + Long.remainderUnsigned(event.keyHash(), shards)
             : 0;
     return template.replace("{table}", table).replace("{shard}", Long.toString(shard));

@@ -18,7 +18,6 @@ import dev.marmot.proto.v1.HeldEntry;
 import dev.marmot.proto.v1.HeldReply;
 import dev.marmot.proto.v1.HeldRequest;
 import dev.marmot.proto.v1.HistoryReply;
-import dev.marmot.proto.v1.NotSentRow;
 import dev.marmot.proto.v1.RaftLogStatus;
 import dev.marmot.proto.v1.RestorePreview;
 import dev.marmot.proto.v1.RetryReply;
@@ -55,7 +54,7 @@ public final class FakeControlPlane implements ControlPlane {
 
   public final List<ConflictEntry> conflicts = new CopyOnWriteArrayList<>();
   public final List<HeldEntry> held = new CopyOnWriteArrayList<>();
-  public final List<NotSentRow> notSent = new CopyOnWriteArrayList<>();
+
   public volatile RetryReply retried = RetryReply.getDefaultInstance();
   public volatile int askedLimit;
   public volatile HistoryReply history = HistoryReply.getDefaultInstance();
@@ -144,8 +143,6 @@ public final class FakeControlPlane implements ControlPlane {
         .addAllRows(
             held.stream().filter(row -> row.getId() > request.getAfter()).limit(limit).toList())
         .setTotal(held.size())
-        .addAllNotSent(notSent)
-        .setNotSentTotal(notSent.size())
         .build();
   }
 

@@ -3,6 +3,7 @@ package dev.marmot.sqlite.file.ddl.state;
 import com.dynatrace.hash4j.hashing.HashStream64;
 import com.dynatrace.hash4j.hashing.Hashing;
 import dev.marmot.proto.v1.TableChecksum;
+import dev.marmot.sqlite.LargeValue;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.file.db.Query;
@@ -10,6 +11,7 @@ import dev.marmot.sqlite.file.ddl.FileSchema;
 import dev.marmot.sqlite.file.ddl.MigratedColumn;
 import dev.marmot.sqlite.file.ddl.MigratedTable;
 import dev.marmot.sqlite.file.ddl.TableText;
+import dev.marmot.sqlite.file.values.ValueBytes;
 import dev.marmot.sqlite.schema.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -126,6 +128,12 @@ public final class Checksums {
     }
   }
 
+  private static SqliteValue counted(LargeValue value) {
+    return value.length() > MOST_BYTES
+        ? new SqliteValue.Int(value.length())
+        : ValueBytes.inMemory(value);
+  }
+
   private void add(List<SqliteValue> row) {
     for (int part : key) {
       if (row.get(part) == SqliteValue.Null.NULL) {
@@ -133,7 +141,8 @@ public final class Checksums {
       }
     }
     stream.reset();
-    for (SqliteValue value : row) {
+    for (SqliteValue given : row) {
+      SqliteValue value = given instanceof LargeValue large ? counted(large) : given;
       if (value instanceof SqliteValue.Int number) {
         stream.putByte((byte) 1).putLong(number.value());
       } else if (value instanceof SqliteValue.Real number) {

@@ -1,0 +1,114 @@
+package dev.marmot.sqlite.file.values;
+
+import com.github.luben.zstd.Zstd;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.marmot.proto.v1.ValuePiece;
+import dev.marmot.sqlite.FileFaults;
+import dev.marmot.sqlite.LargeValue;
+import dev.marmot.sqlite.ProtocolRules;
+import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.file.db.SqliteReplicationException;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Reads the bytes of large values from the {@link ValueFiles}. Stateless. */
+public final class ValueBytes {
+  /** A stored row has its values with it up to this size, so that it needs no files. */
+  public static final int MAX_ROW_BYTES = 8 << 20;
+
+  private static final int PIECE_BYTES = ProtocolRules.PIECE_BYTES;
+
+  private ValueBytes() {}
+
+  public static boolean exist(LargeValue value) {
+    return ValueFiles.find(value.digest()).isPresent();
+  }
+
+  /** Whether the bytes of all large values of a row exist. */
+  public static boolean exist(RowImage row) {
+    List<LargeValue> large = LargeValue.among(row.values());
+    return large.isEmpty() || large.stream().allMatch(ValueBytes::exist);
+  }
+
+  /** At most so many bytes from an offset on. */
+  public static byte[] read(LargeValue value, long offset, int most) {
+    Path file = ValueFiles.find(value.digest()).orElseThrow(() -> missing(value));
+    byte[] bytes = new byte[Math.clamp(value.length() - offset, 0, most)];
+    try (RandomAccessFile in = new RandomAccessFile(file.toFile(), "r")) {
+      in.seek(offset);
+      in.readFully(bytes);
+      return bytes;
+    } catch (IOException e) {
+      throw new SqliteReplicationException(
+          "cannot read the large value %s: %s".formatted(file, FileFaults.advice(e)), e);
+    }
+  }
+
+  static SqliteReplicationException missing(LargeValue value) {
+    return new SqliteReplicationException(
+        "cannot find a value of %,d bytes (SHA-256 %s) on this node; the node that wrote its row has it"
+            .formatted(value.length(), value.digest()),
+        null);
+  }
+
+  /** The value with its bytes. */
+  public static SqliteValue inMemory(LargeValue value) {
+    return value.with(read(value, 0, Integer.MAX_VALUE));
+  }
+
+  /** Gives large values their bytes, as far as these exist and take at most so many together. */
+  public static List<SqliteValue> inMemory(List<SqliteValue> values, long mostBytes) {
+    if (LargeValue.among(values).isEmpty()) {
+      return values;
+    }
+    List<SqliteValue> all = new ArrayList<>(values);
+    long left = mostBytes;
+    for (int i = 0; i < all.size(); i++) {
+      if (all.get(i) instanceof LargeValue large && large.length() <= left && exist(large)) {
+        all.set(i, inMemory(large));
+        left -= large.length();
+      }
+    }
+    return List.copyOf(all);
+  }
+
+  /** The same for the values of a row. The former values of a patch stay as they are. */
+  public static RowImage inMemory(RowImage row, long mostBytes) {
+    return LargeValue.among(row.values()).isEmpty()
+        ? row
+        : row.with(inMemory(row.values(), mostBytes));
+  }
+
+  /** In how many pieces a value travels. */
+  public static int pieces(LargeValue value) {
+    return Math.toIntExact(Math.ceilDiv(value.length(), PIECE_BYTES));
+  }
+
+  /** The bytes of one of them. */
+  public static byte[] slice(LargeValue value, int index) {
+    return read(value, (long) index * PIECE_BYTES, PIECE_BYTES);
+  }
+
+  public static ValuePiece piece(LargeValue value, int index) {
+    return ValuePiece.newBuilder()
+        .setValue(ByteString.copyFrom(value.reference()))
+        .setOffset((long) index * PIECE_BYTES)
+        .setFollowing(pieces(value) - 1 - index)
+        .setBytes(UnsafeByteOperations.unsafeWrap(Zstd.compress(slice(value, index), 1)))
+        .build();
+  }
+
+  /** The value to which a piece belongs. */
+  public static LargeValue of(ValuePiece piece) {
+    return LargeValue.of(piece.getValue().toByteArray(), 0);
+  }
+
+  public static byte[] bytes(ValuePiece piece) {
+    return Zstd.decompress(piece.getBytes().toByteArray(), PIECE_BYTES);
+  }
+}

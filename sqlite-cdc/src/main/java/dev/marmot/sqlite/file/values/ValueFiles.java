@@ -1,0 +1,218 @@
+package dev.marmot.sqlite.file.values;
+
+import com.google.common.collect.MapMaker;
+import com.google.common.hash.HashCode;
+import com.google.common.hash.Hashing;
+import com.google.common.io.MoreFiles;
+import com.google.common.io.RecursiveDeleteOption;
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import dev.marmot.proto.v1.ValuePiece;
+import dev.marmot.sqlite.FileFaults;
+import dev.marmot.sqlite.LargeValue;
+import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.file.db.PrivateFiles;
+import dev.marmot.sqlite.file.db.SqliteReplicationException;
+import dev.marmot.sqlite.file.db.WalSync;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.sql.SQLException;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A directory with the bytes of large values, each in a file that is named after its digest
+ * (docs/internals/values.md). A file is whole and durable once it has that name. Thread-safe.
+ */
+public final class ValueFiles implements LargeValues {
+  private static final String PARTIAL = ".partial";
+
+  /** A reference does not say where its bytes are, so {@link #find} asks all directories. */
+  private static final Map<Path, ValueFiles> OPEN = new MapMaker().weakValues().makeMap();
+
+  private static final ThreadLocal<@Nullable ValueFiles> ONLY = new ThreadLocal<>();
+
+  private final Path directory;
+
+  /** The names that were needed since the last {@link #nextRound}. */
+  private final Set<String> used = ConcurrentHashMap.newKeySet();
+
+  private ValueFiles(Path directory) {
+    this.directory = directory;
+  }
+
+  /** The directory is created with its first value. */
+  public static ValueFiles in(Path directory) {
+    return OPEN.computeIfAbsent(directory.toAbsolutePath(), ValueFiles::new);
+  }
+
+  /** For the simulation, whose nodes share a thread: that finds only these values from now on. */
+  public static void confineTo(@Nullable ValueFiles files) {
+    ONLY.set(files);
+  }
+
+  /** The file with the bytes of a value. */
+  static Optional<Path> find(HashCode digest) {
+    ValueFiles only = ONLY.get();
+    return (only == null ? OPEN.values().stream() : Stream.of(only))
+        .filter(it -> it.has(digest))
+        .map(it -> it.directory.resolve(digest.toString()))
+        .findFirst();
+  }
+
+  /** Whether it has the value, which then stays for another round. */
+  public synchronized boolean has(HashCode digest) {
+    String name = digest.toString();
+    boolean found = Files.exists(directory.resolve(name));
+    if (found) {
+      used.add(name);
+    }
+    return found;
+  }
+
+  /** Writes nothing if it has the value already. */
+  @Override
+  public LargeValue read(Slices value) throws SQLException {
+    LargeValue large = value.digest();
+    if (!has(large.digest())) {
+      Path partial = begin(large.digest());
+      value.source().forEach(slice -> append(partial, slice));
+      finish(partial, large.digest());
+    }
+    return large;
+  }
+
+  /** Keeps the bytes that one row has with it, as far as another one names them. */
+  public void addFrom(RowImage source, RowImage naming) {
+    for (LargeValue value : LargeValue.among(naming.values())) {
+      for (SqliteValue same : source.values()) {
+        if (!(same instanceof LargeValue) && value.equals(same)) {
+          Path partial = begin(value.digest());
+          append(
+              partial,
+              same instanceof SqliteValue.Text(byte[] text)
+                  ? text
+                  : ((SqliteValue.Blob) same).bytes());
+          finish(partial, value.digest());
+        }
+      }
+    }
+  }
+
+  /**
+   * Takes the pieces of a value, which one thread brings in their order.
+   *
+   * @return whether it has the whole value now
+   */
+  @CanIgnoreReturnValue
+  public boolean add(ValuePiece piece) {
+    LargeValue value = ValueBytes.of(piece);
+    if (has(value.digest())) {
+      return true;
+    }
+    Path partial = piece.getOffset() == 0 ? begin(value.digest()) : partial(value.digest());
+    append(partial, ValueBytes.bytes(piece));
+    if (piece.getFollowing() == 0) {
+      try {
+        if (!MoreFiles.asByteSource(partial).hash(Hashing.sha256()).equals(value.digest())) {
+          throw new IOException("its bytes are damaged");
+        }
+      } catch (IOException e) {
+        throw failed(e);
+      }
+      finish(partial, value.digest());
+    }
+    return piece.getFollowing() == 0;
+  }
+
+  private Path partial(HashCode digest) {
+    String name = digest + "." + Thread.currentThread().threadId() + PARTIAL;
+    used.add(name);
+    return directory.resolve(name);
+  }
+
+  private Path begin(HashCode digest) {
+    Path partial = partial(digest);
+    try {
+      if (!Files.isDirectory(directory)) {
+        WalSync.force(Files.createDirectories(directory).resolveSibling(""));
+      }
+      Files.deleteIfExists(partial);
+      return PrivateFiles.create(partial);
+    } catch (IOException e) {
+      throw failed(e);
+    }
+  }
+
+  private void append(Path partial, byte[] bytes) {
+    try {
+      Files.write(partial, bytes, StandardOpenOption.APPEND);
+    } catch (IOException e) {
+      partial.toFile().delete(); // the disk may be full; otherwise a round deletes it
+      throw failed(e);
+    }
+  }
+
+  private void finish(Path partial, HashCode digest) {
+    try {
+      WalSync.force(partial);
+      synchronized (this) {
+        used.add(digest.toString());
+        Files.move(partial, directory.resolve(digest.toString()), StandardCopyOption.ATOMIC_MOVE);
+      }
+      WalSync.force(directory);
+    } catch (IOException e) {
+      throw failed(e);
+    }
+  }
+
+  private SqliteReplicationException failed(IOException e) {
+    return new SqliteReplicationException(
+        "cannot keep a large value in %s: %s".formatted(directory, FileFaults.advice(e)), e);
+  }
+
+  /** The names of the files that nobody has needed since the last call. */
+  public synchronized Set<String> nextRound() {
+    String[] all = directory.toFile().list();
+    Set<String> idle = new HashSet<>(all == null ? List.of() : List.of(all));
+    idle.removeAll(used);
+    used.clear();
+    return idle;
+  }
+
+  /** Deletes the directory. */
+  public void clear() {
+    try {
+      if (Files.exists(directory)) {
+        MoreFiles.deleteRecursively(directory, RecursiveDeleteOption.ALLOW_INSECURE);
+      }
+    } catch (IOException e) {
+      throw failed(e);
+    }
+    used.clear();
+  }
+
+  /** Deletes those of such files that nobody has needed meanwhile. */
+  public void delete(Set<String> idle) {
+    idle.forEach(this::delete);
+  }
+
+  private synchronized void delete(String name) {
+    try {
+      if (!used.contains(name)) {
+        Files.deleteIfExists(directory.resolve(name));
+      }
+    } catch (IOException e) {
+      throw failed(e);
+    }
+  }
+}
