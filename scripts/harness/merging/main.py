@@ -10,13 +10,13 @@ from typing import Callable
 from .. import command, network
 from ..feeding import strict
 from ..migrating.single_writer import print_problems
-from . import backlog, bulk, bypass, counters, hot, lag, large, memory, parents, passwords, restarts, shop, site
+from . import backlog, bulk, bypass, counters, hot, lag, large, memory, parents, passwords, restarts, shop, site, values
 from .trial import Outcome, Trial
 
 SCENARIOS: dict[str, Callable[[Trial], Outcome]] = {
     "counter": counters.counter, "transfers": counters.transfers, "parents": parents.parents, "shop": shop.shop,
     "site": site.site, "django": passwords.django, "memory": memory.partition, "bulk": bulk.bulk,
-    "bypass": bypass.bypass, "search": bypass.search,
+    "bypass": bypass.bypass, "search": bypass.search, "values": values.values,
     "backlog": backlog.backlog, "hot": hot.hot, "lag": lag.lag, "large": large.large, "restarts": restarts.restarts}
 
 
@@ -48,6 +48,7 @@ Writes the same rows on all three nodes of a new cluster, while one node after a
   django     {passwords.USERS:,} passwords change while their users log in on the other nodes
   bulk       Django and Sequelize insert {bulk.ROWS:,} rows, up to 1,000 at once; each keeps its key and its parent
   bypass     blob writes and others that no trigger sees replicate, also with a primary; lost pages do not
+  values     a row of --mebibytes passes a conflict, kills, a join, restores and the feed; prints times and memory
   memory     one node rewrites a large table during a partition of --minutes
   backlog    a node returns with {backlog.SIZES[0]:,} rows, then with {backlog.SIZES[1]:,}; prints both times
   hot        all write the same three rows for --minutes, without partitions; prints how the lag develops
@@ -64,6 +65,7 @@ Needs Linux, root and iproute2. Exit code 0: no problem was found.""")
     parser.add_argument("--minutes", type=float, default=2, help="hot, memory: how long (%(default)s)")
     parser.add_argument("--rows", type=int, default=lag.ROWS, help="lag, search: how many are written (%(default)s)")
     parser.add_argument("--transaction", type=int, default=large.ROWS, help="large: its rows (%(default)s)")
+    parser.add_argument("--mebibytes", type=int, default=9, help="values: the size of the row (%(default)s)")
     parser.add_argument("--faults", type=int, default=100, help="restarts: how many (%(default)s)")
     parser.add_argument("--seed", type=int, default=random.randrange(1_000_000),
                         help="bypass, restarts: decides the writes or faults, and their nodes (a random one)")

@@ -1,17 +1,19 @@
 package dev.marmot.sqlite;
 
-import com.google.common.hash.HashCode;
 import com.google.common.hash.Hashing;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 
 /**
  * A TEXT or BLOB that a row names by the SHA-256 of its bytes (docs/internals/values.md). It equals
  * the same value in an array. Immutable.
+ *
+ * @param digest in lower-case hex
  */
-public record LargeValue(boolean text, long length, HashCode digest) implements SqliteValue {
+public record LargeValue(boolean text, long length, String digest) implements SqliteValue {
   /** A longer value is never in a row that was read from a table. */
   public static final int MAX_INLINE_BYTES = 64 << 10;
 
@@ -29,7 +31,7 @@ public record LargeValue(boolean text, long length, HashCode digest) implements 
     ByteBuffer in = ByteBuffer.wrap(stored, offset + Long.BYTES, REFERENCE_BYTES - Long.BYTES);
     byte[] digest = new byte[DIGEST_BYTES];
     in.get(digest);
-    return new LargeValue(in.get() != 0, in.getLong(), HashCode.fromBytes(digest));
+    return new LargeValue(in.get() != 0, in.getLong(), HexFormat.of().formatHex(digest));
   }
 
   /** Usually none. */
@@ -48,7 +50,7 @@ public record LargeValue(boolean text, long length, HashCode digest) implements 
   public byte[] reference() {
     return ByteBuffer.allocate(REFERENCE_BYTES)
         .putLong(MARK)
-        .put(digest.asBytes())
+        .put(HexFormat.of().parseHex(digest))
         .put((byte) (text ? 1 : 0))
         .putLong(length)
         .array();
@@ -60,7 +62,7 @@ public record LargeValue(boolean text, long length, HashCode digest) implements 
   }
 
   private boolean has(byte[] bytes) {
-    return bytes.length == length && Hashing.sha256().hashBytes(bytes).equals(digest);
+    return bytes.length == length && Hashing.sha256().hashBytes(bytes).toString().equals(digest);
   }
 
   @Override

@@ -10,6 +10,8 @@ import dev.marmot.sqlite.capture.patch.MergePolicy;
 import dev.marmot.sqlite.capture.patch.PolicyRule;
 import dev.marmot.sqlite.file.db.SqliteError;
 import dev.marmot.sqlite.file.scratch.Scratch;
+import dev.marmot.sqlite.file.table.RowReader;
+import dev.marmot.sqlite.file.values.ValueBytes;
 import dev.marmot.sqlite.schema.CanonicalKey;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
@@ -72,10 +74,10 @@ public record Reference(ApplyTransaction tx, RowContext in, Declared key)
         || (!row.shape().columns().equals(table.columns()) && Collections.max(places) >= keys)) {
       return Optional.empty();
     }
-    return Optional.of(
-            places.stream()
-                .map(i -> i < keys ? row.key().get(i) : row.values().get(i - keys))
-                .toList())
+    List<SqliteValue> found =
+        places.stream().map(i -> i < keys ? row.key().get(i) : row.values().get(i - keys)).toList();
+    // A key has its bytes with it, so a reference to one must, too.
+    return Optional.of(ValueBytes.inMemory(found, RowReader.MOST_KEY_BYTES))
         .filter(values -> !values.contains(SqliteValue.Null.NULL));
   }
 

@@ -1,6 +1,5 @@
 package dev.marmot.sqlite.apply.snapshot;
 
-import com.google.common.hash.HashCode;
 import dev.marmot.sqlite.MergePhase;
 import dev.marmot.sqlite.RowEvent;
 import dev.marmot.sqlite.apply.DecisionLog;
@@ -52,7 +51,7 @@ public final class CarriedHistory {
     if (!StoredPhase.load(copy).isDecided()) {
       Statements.execute(copy, "DROP TABLE main.__marmot__event");
     }
-    Set<HashCode> named = new HashSet<>();
+    Set<String> named = new HashSet<>();
     Statements.execute(copy, "BEGIN");
     StoredReferences.forEach(copy, named::add);
     StoredReferences.carry(copy, named);

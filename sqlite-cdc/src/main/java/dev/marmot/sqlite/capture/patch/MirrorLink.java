@@ -1,6 +1,5 @@
 package dev.marmot.sqlite.capture.patch;
 
-import com.google.common.hash.HashCode;
 import dev.marmot.sqlite.CapturedChanges;
 import dev.marmot.sqlite.Decision;
 import dev.marmot.sqlite.ReplicaState;
@@ -260,7 +259,7 @@ public final class MirrorLink {
   }
 
   /** Visits the large values that the outbox and the mirror name. */
-  public void forEachLargeValue(Consumer<HashCode> visitor) {
+  public void forEachLargeValue(Consumer<String> visitor) {
     try {
       synchronized (outboxLock) {
         if (outbox != null) {

@@ -1,6 +1,5 @@
 package dev.marmot.sqlite.capture.patch;
 
-import com.google.common.hash.HashCode;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.file.codec.ChangeSetCodec;
 import dev.marmot.sqlite.file.db.DatabaseFile;
@@ -78,7 +77,7 @@ final class Outbox implements AutoCloseable {
             });
   }
 
-  void forEachLargeValue(Consumer<HashCode> visitor) throws SQLException {
+  void forEachLargeValue(Consumer<String> visitor) throws SQLException {
     StoredReferences.forEach(connection, "sent", "images", visitor);
   }
 

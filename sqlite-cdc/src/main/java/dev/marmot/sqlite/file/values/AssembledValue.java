@@ -1,6 +1,5 @@
 package dev.marmot.sqlite.file.values;
 
-import com.google.common.hash.HashCode;
 import dev.marmot.sqlite.LargeValue;
 import dev.marmot.sqlite.file.db.Statements;
 import java.sql.Connection;
@@ -49,7 +48,7 @@ public final class AssembledValue extends Function {
   @Override
   protected void xFunc() throws SQLException {
     String[] name = value_text(0).split(" ", 3);
-    LargeValue value = new LargeValue(false, Long.parseLong(name[1]), HashCode.fromString(name[0]));
+    LargeValue value = new LargeValue(false, Long.parseLong(name[1]), name[0]);
     result(ValueBytes.slice(value, Integer.parseInt(name[2])));
   }
 }

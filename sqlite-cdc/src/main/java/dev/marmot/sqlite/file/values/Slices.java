@@ -19,7 +19,7 @@ public record Slices(boolean text, long length, Source source) {
   LargeValue digest() throws SQLException {
     Hasher hash = Hashing.sha256().newHasher();
     source.forEach(hash::putBytes);
-    return new LargeValue(text, length, hash.hash());
+    return new LargeValue(text, length, hash.hash().toString());
   }
 
   SqliteValue inMemory() throws SQLException {

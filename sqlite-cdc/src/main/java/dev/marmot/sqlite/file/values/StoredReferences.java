@@ -1,6 +1,5 @@
 package dev.marmot.sqlite.file.values;
 
-import com.google.common.hash.HashCode;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.marmot.proto.v1.ValuePiece;
 import dev.marmot.sqlite.LargeValue;
@@ -36,8 +35,8 @@ public final class StoredReferences {
   private StoredReferences() {}
 
   /** The digests in a stored row. Other bytes can pass for one, which only keeps a file longer. */
-  public static Set<HashCode> in(byte[] stored) {
-    Set<HashCode> found = new HashSet<>();
+  public static Set<String> in(byte[] stored) {
+    Set<String> found = new HashSet<>();
     ByteBuffer bytes = ByteBuffer.wrap(stored);
     for (int at = 0; at + LargeValue.REFERENCE_BYTES <= stored.length; at++) {
       if (bytes.getLong(at) == LargeValue.MARK) {
@@ -48,8 +47,7 @@ public final class StoredReferences {
   }
 
   /** Visits those of a database or a mirror, some of them repeatedly. In a transaction. */
-  public static void forEach(Connection connection, Consumer<HashCode> visitor)
-      throws SQLException {
+  public static void forEach(Connection connection, Consumer<String> visitor) throws SQLException {
     try (Query columns = new Query(connection, COLUMNS)) {
       columns.forEach(row -> forEach(connection, row.text(0), row.text(1), visitor));
     }
@@ -57,7 +55,7 @@ public final class StoredReferences {
 
   /** The same for one column. */
   public static void forEach(
-      Connection connection, String table, String column, Consumer<HashCode> visitor)
+      Connection connection, String table, String column, Consumer<String> visitor)
       throws SQLException {
     String name = Sql.quote(column);
     try (Query rows =
@@ -70,8 +68,8 @@ public final class StoredReferences {
   }
 
   /** Gives a file the bytes of these values, as far as this node has them. In a transaction. */
-  public static void carry(Connection connection, Iterable<HashCode> values) throws SQLException {
-    for (HashCode digest : values) {
+  public static void carry(Connection connection, Iterable<String> values) throws SQLException {
+    for (String digest : values) {
       LargeValue value =
           ValueFiles.find(digest)
               .map(file -> new LargeValue(false, file.toFile().length(), digest))
@@ -79,12 +77,12 @@ public final class StoredReferences {
       if (value != null) {
         Statements.execute(
             connection,
-            "CREATE TABLE IF NOT EXISTS main.%s(digest BLOB, number INTEGER, piece BLOB, PRIMARY KEY(digest, number))"
+            "CREATE TABLE IF NOT EXISTS main.%s(digest TEXT, number INTEGER, piece BLOB, PRIMARY KEY(digest, number))"
                 .formatted(CARRIED));
         try (Query add =
             new Query(connection, "INSERT OR IGNORE INTO main." + CARRIED + " VALUES(?1,?2,?3)")) {
           for (int i = 0; i < ValueBytes.pieces(value); i++) {
-            add.bind(1, value.digest().asBytes())
+            add.bind(1, digest)
                 .bind(2, i)
                 .bind(3, ValueBytes.piece(value, i).toByteArray())
                 .update();

@@ -1,7 +1,6 @@
 package dev.marmot.sqlite.file.values;
 
 import com.google.common.collect.MapMaker;
-import com.google.common.hash.HashCode;
 import com.google.common.hash.Hashing;
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
@@ -61,20 +60,19 @@ public final class ValueFiles implements LargeValues {
   }
 
   /** The file with the bytes of a value. */
-  static Optional<Path> find(HashCode digest) {
+  static Optional<Path> find(String digest) {
     ValueFiles only = ONLY.get();
     return (only == null ? OPEN.values().stream() : Stream.of(only))
         .filter(it -> it.has(digest))
-        .map(it -> it.directory.resolve(digest.toString()))
+        .map(it -> it.directory.resolve(digest))
         .findFirst();
   }
 
   /** Whether it has the value, which then stays for another round. */
-  public synchronized boolean has(HashCode digest) {
-    String name = digest.toString();
-    boolean found = Files.exists(directory.resolve(name));
+  public synchronized boolean has(String digest) {
+    boolean found = Files.exists(directory.resolve(digest));
     if (found) {
-      used.add(name);
+      used.add(digest);
     }
     return found;
   }
@@ -123,7 +121,10 @@ public final class ValueFiles implements LargeValues {
     append(partial, ValueBytes.bytes(piece));
     if (piece.getFollowing() == 0) {
       try {
-        if (!MoreFiles.asByteSource(partial).hash(Hashing.sha256()).equals(value.digest())) {
+        if (!MoreFiles.asByteSource(partial)
+            .hash(Hashing.sha256())
+            .toString()
+            .equals(value.digest())) {
           throw new IOException("its bytes are damaged");
         }
       } catch (IOException e) {
@@ -134,13 +135,13 @@ public final class ValueFiles implements LargeValues {
     return piece.getFollowing() == 0;
   }
 
-  private Path partial(HashCode digest) {
+  private Path partial(String digest) {
     String name = digest + "." + Thread.currentThread().threadId() + PARTIAL;
     used.add(name);
     return directory.resolve(name);
   }
 
-  private Path begin(HashCode digest) {
+  private Path begin(String digest) {
     Path partial = partial(digest);
     try {
       if (!Files.isDirectory(directory)) {
@@ -162,12 +163,12 @@ public final class ValueFiles implements LargeValues {
     }
   }
 
-  private void finish(Path partial, HashCode digest) {
+  private void finish(Path partial, String digest) {
     try {
       WalSync.force(partial);
       synchronized (this) {
-        used.add(digest.toString());
-        Files.move(partial, directory.resolve(digest.toString()), StandardCopyOption.ATOMIC_MOVE);
+        used.add(digest);
+        Files.move(partial, directory.resolve(digest), StandardCopyOption.ATOMIC_MOVE);
       }
       WalSync.force(directory);
     } catch (IOException e) {

@@ -1,6 +1,5 @@
 package dev.marmot.sqlite.machine.store;
 
-import com.google.common.hash.HashCode;
 import dev.marmot.sqlite.CaptureLimits;
 import dev.marmot.sqlite.CapturedChanges;
 import dev.marmot.sqlite.FileFaults;
@@ -408,7 +407,7 @@ public final class SqliteReplicaStore implements ReplicaStore {
    * Visits the large values that the outbox, the mirror and the file name, and syncs the file. Any
    * thread.
    */
-  public void forEachLargeValue(Consumer<HashCode> visitor) {
+  public void forEachLargeValue(Consumer<String> visitor) {
     // In the order in which rows move between them, so that none is missed on its way.
     sides().beforeImages().mirror().forEachLargeValue(visitor);
     sides()

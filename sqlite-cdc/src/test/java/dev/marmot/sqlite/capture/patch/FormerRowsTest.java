@@ -115,7 +115,7 @@ class FormerRowsTest {
     for (int key : random.ints(count, 0, KEYS).toArray()) {
       RowImage row = random.nextInt(100) == 0 ? null : row(key);
       if (row == null) {
-        rows.addUnreadable(hashes[key], position);
+        rows.knownFrom(hashes[key], position);
       } else {
         rows.add(row, position);
       }

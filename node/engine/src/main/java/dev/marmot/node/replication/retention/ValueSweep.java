@@ -41,7 +41,7 @@ public final class ValueSweep {
       return;
     }
     awaitWork.run();
-    store.forEachLargeValue(digest -> idle.remove(digest.toString()));
+    store.forEachLargeValue(idle::remove);
     files.delete(idle);
     idle = Set.of();
   }

@@ -73,7 +73,7 @@ final class ColumnText {
       byte[] start = ValueBytes.exist(large) ? ValueBytes.read(large, 0, VALUE_BYTES) : new byte[0];
       // The cut may have split a character.
       render(large.with(large.text() ? new String(start, charset).getBytes(charset) : start), to);
-      to.setTruncated(true).setSha256(large.digest().toString());
+      to.setTruncated(true).setSha256(large.digest());
     } else {
       to.setStorageClass("NULL");
     }

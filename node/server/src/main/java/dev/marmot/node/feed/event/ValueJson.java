@@ -61,7 +61,7 @@ final class ValueJson {
   /** Names a value whose bytes come in events of their own. */
   static void writeFields(JsonGenerator json, LargeValue value) throws IOException {
     json.writeStringField("large", value.text() ? "text" : "blob");
-    json.writeStringField("sha256", value.digest().toString());
+    json.writeStringField("sha256", value.digest());
     json.writeNumberField("length", value.length());
   }
 
@@ -88,7 +88,7 @@ final class ValueJson {
       return ByteBuffer.allocate(Double.BYTES).putDouble(real.value()).array();
     }
     if (value instanceof LargeValue large) {
-      return large.digest().asBytes();
+      return large.digest().getBytes(StandardCharsets.US_ASCII);
     }
     return value instanceof SqliteValue.Text text
         ? text.bytes()
