@@ -83,7 +83,7 @@ def _fed(sink: Path) -> list[str]:
 
 
 def _restore_lost(node: CabledNode) -> None:
-    """A large entry moves to the archive once a later one follows it."""
+    """Brings back the photo that lost, on a node that has it only from a snapshot."""
     entry = next(entry for entry in node.conflicts() if entry["table"] == "photo")
     node.tell("conflicts", "restore", str(entry["id"]))
 

@@ -1,4 +1,4 @@
-// The tables, rejected and oversized rows, and sinks.
+// The tables, rejected rows and sinks.
 import { ask, may } from "./api.js";
 import { isReplicating } from "./health.js";
 import { Missing, PAGE, Pager, useAnswer } from "./lists.js";
@@ -33,7 +33,7 @@ function Rows({ label, rows, detail }) {
     h("tr", {}, row.id && h("td", { class: "id" }, "#" + row.id), h("th", { scope: "row" }, row.table), h("td", {}, h("code", {}, rowKey(row.key))), h("td", {}, detail(row)))))));
 }
 
-/** Rejected and oversized rows. Nothing is shown while the node says that it has none. */
+/** Rejected rows. Nothing is shown while the node says that it has none. */
 export function Held({ status, act, slowStamp }) {
   const [pages, setPages] = useState([0]);
   const { answer, problem } = useAnswer(`/api/v1/held?after=${pages.at(-1)}&limit=${PAGE}`, `${slowStamp} ${status.heldRows}`);
@@ -45,10 +45,6 @@ export function Held({ status, act, slowStamp }) {
       answer?.rows.length ? h(Rows, { key: pages.at(-1), label: "list of rejected rows", rows: answer.rows, detail: (row) => row.reason })
         : h("div", { class: "card" }, answer ? h("p", { class: "empty" }, "No further rows.") : h(Missing, { what: "the rejected rows", problem })),
       h(Pager, { pages, setPages, next: answer?.more ? answer.rows.at(-1).id : undefined, labels: ["Older", "Newer"] })),
-    answer?.notSentTotal > 0 && h("section", { "aria-labelledby": "oversized" },
-      h("header", {}, h("h2", { id: "oversized" }, "Oversized rows"), h("span", { class: "empty" }, `${plural(answer.notSentTotal, "row", "rows")} that ${name(status.node)} does not send`,
-        answer.notSent.length < answer.notSentTotal && `; these are the ${count(answer.notSent.length)} largest`)),
-      h(Rows, { label: "list of oversized rows", rows: answer.notSent, detail: (row) => bytes(row.bytes) })),
   ];
 }
 

@@ -31,25 +31,25 @@ public final class Resend {
   public static int log(
       Connection connection, DatabaseSchema schema, List<RowImage> rows, boolean repair)
       throws SQLException {
-    int logged = 0;
-    for (TableSchema table : schema.all()) {
-      if (table.id() > 0) {
-        logged += log(connection, table, schema.encoding(), rows, repair);
-      }
-    }
-    return logged;
+    return log(connection, schema, rows, HookSql.RESENT, repair);
   }
 
   /** The same as if the application had updated the rows. */
   public static int logUpdates(Connection connection, DatabaseSchema schema, List<RowImage> rows)
       throws SQLException {
+    return log(connection, schema, rows, 0, false);
+  }
+
+  /**
+   * @param cause is added to the number of the table
+   */
+  private static int log(
+      Connection connection, DatabaseSchema schema, List<RowImage> rows, long cause, boolean repair)
+      throws SQLException {
     int logged = 0;
-    for (RowImage row : rows) {
-      TableSchema table = schema.table(row.table()).orElse(null);
-      if (table != null && row.key().size() == RowReader.keyArity(table)) {
-        try (CastQuery insert = ChangeLog.insertion(connection, table.id(), row.key().size())) {
-          logged += insert.bind(row.key()).update();
-        }
+    for (TableSchema table : schema.all()) {
+      if (table.id() > 0) {
+        logged += log(connection, table, schema.encoding(), rows, cause, repair);
       }
     }
     return logged;
@@ -60,12 +60,13 @@ public final class Resend {
       TableSchema table,
       String encoding,
       List<RowImage> rows,
+      long cause,
       boolean repair)
       throws SQLException {
     int arity = RowReader.keyArity(table);
     CanonicalKey keys = new CanonicalKey(table, encoding);
     int logged = 0;
-    try (CastQuery insert = ChangeLog.insertion(connection, HookSql.RESENT + table.id(), arity);
+    try (CastQuery insert = ChangeLog.insertion(connection, cause + table.id(), arity);
         SkippedKeys skipped = new SkippedKeys(connection)) {
       for (RowImage image : rows) {
         boolean mine = Sql.fold(image.table()).equals(Sql.fold(table.name()));

@@ -243,7 +243,7 @@ public final class NodeOptions {
         spec,
         "max-row-bytes",
         "BYTES",
-        "Larger rows are not replicated (see `marmot held`); default "
+        "The change feed gives the values of a larger row in pieces; default "
             + DEFAULT_MAX_ROW_BYTES
             + ". Each node needs 16 times this much heap, at least 128 MiB.");
     keys(spec);

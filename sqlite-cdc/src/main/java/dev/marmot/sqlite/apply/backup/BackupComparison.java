@@ -151,7 +151,7 @@ public final class BackupComparison {
     try (Query keys = new Query(connection, sql);
         RowReader rows =
             new RowReader(
-                connection, present.table(table.name()).orElseThrow(), LargeValues.COMPARED)) {
+                connection, present.table(table.name()).orElseThrow(), LargeValues.DIGESTS)) {
       keys.forEach(
           row -> {
             List<SqliteValue> key = row.values(0, names.size());

@@ -16,15 +16,15 @@ import java.util.Optional;
 
 /** Reads single values of one table in slices. Confined to the thread of its connection. */
 public final class ColumnSlices implements AutoCloseable {
-  /** Without a rowid, SQLite loads the whole value for each slice, so they are not too small. */
-  private static final int SLICE_BYTES = 4 << 20;
+  /** SQLite copies the whole value for each slice, so there are few. */
+  private static final int SLICE_BYTES = 16 << 20;
 
   private static final String SIZE =
       "SELECT typeof(%1$s)='text',octet_length(%1$s) FROM %2$s WHERE typeof(%1$s) IN ('text','blob') AND %3$s";
   private static final String SLICES =
       """
       WITH RECURSIVE __marmot_s(__marmot_i) AS (SELECT 1 UNION ALL SELECT __marmot_i+%4$d FROM __marmot_s WHERE __marmot_i+%4$d<=?%5$d)
-      SELECT substr(CAST(%1$s AS BLOB),__marmot_s.__marmot_i,%4$d) FROM %2$s CROSS JOIN __marmot_s WHERE %3$s""";
+      SELECT substr((SELECT CAST(%1$s AS BLOB) FROM %2$s WHERE %3$s),__marmot_i,%4$d) FROM __marmot_s""";
 
   private final Connection connection;
   private final TableSchema table;

@@ -257,7 +257,7 @@ public final class RowReader implements AutoCloseable {
               ? slices.of(identity, schema.columns().get(i))
               : Optional.empty();
       if (value.isPresent()) {
-        values.set(i, large.get().read(value.get()));
+        values.set(i, large.get().forRow(bytes).read(value.get()));
       }
     }
     return new StoredRow(key, List.copyOf(values), rowid);

@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 
 /** Reads the bytes of large values from the {@link ValueFiles}. Stateless. */
@@ -47,6 +48,18 @@ public final class ValueBytes {
       throw new SqliteReplicationException(
           "cannot read the large value %s: %s".formatted(file, FileFaults.advice(e)), e);
     }
+  }
+
+  /** Whether a value has these bytes from an offset on. */
+  static boolean has(LargeValue value, long offset, byte[] bytes) {
+    for (int from = 0; from < bytes.length; from += PIECE_BYTES) {
+      int to = Math.min(bytes.length, from + PIECE_BYTES);
+      byte[] stored = read(value, offset + from, to - from);
+      if (!Arrays.equals(stored, 0, stored.length, bytes, from, to)) {
+        return false;
+      }
+    }
+    return true;
   }
 
   static SqliteReplicationException missing(LargeValue value) {

@@ -1,6 +1,7 @@
 package dev.marmot.sqlite.file.values;
 
 import com.google.common.collect.MapMaker;
+import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
@@ -33,7 +34,6 @@ import org.jspecify.annotations.Nullable;
  * (docs/internals/values.md). A file is whole and durable once it has that name. Thread-safe.
  */
 public final class ValueFiles implements LargeValues {
-  private static final String PARTIAL = ".partial";
 
   /** A reference does not say where its bytes are, so {@link #find} asks all directories. */
   private static final Map<Path, ValueFiles> OPEN = new MapMaker().weakValues().makeMap();
@@ -41,6 +41,7 @@ public final class ValueFiles implements LargeValues {
   private static final ThreadLocal<@Nullable ValueFiles> ONLY = new ThreadLocal<>();
 
   private final Path directory;
+  private final KnownValues known = new KnownValues();
 
   /** The names that were needed since the last {@link #nextRound}. */
   private final Set<String> used = ConcurrentHashMap.newKeySet();
@@ -77,16 +78,49 @@ public final class ValueFiles implements LargeValues {
     return found;
   }
 
-  /** Writes nothing if it has the value already. */
+  /** Writes nothing if it knows the value already. */
   @Override
   public LargeValue read(Slices value) throws SQLException {
-    LargeValue large = value.digest();
-    if (!has(large.digest())) {
-      Path partial = begin(large.digest());
-      value.source().forEach(slice -> append(partial, slice));
-      finish(partial, large.digest());
+    Intake intake = new Intake(value, true);
+    value.source().forEach(intake::add);
+    if (intake.differs) {
+      intake = new Intake(value, false);
+      value.source().forEach(intake::add);
     }
-    return large;
+    return intake.end();
+  }
+
+  /** Compares a value with a file that begins alike, or else writes a new one. */
+  private final class Intake {
+    private final Slices value;
+    private final boolean compares;
+    private final Hasher hash = Hashing.sha256().newHasher();
+    private Optional<LargeValue> like = Optional.empty();
+    private long offset;
+    private boolean differs;
+
+    Intake(Slices value, boolean compares) {
+      this.value = value;
+      this.compares = compares;
+    }
+
+    void add(byte[] slice) {
+      if (offset == 0 && compares) {
+        like = known.like(value, slice).filter(it -> has(it.digest()));
+      }
+      if (like.isPresent()) {
+        differs = differs || !ValueBytes.has(like.get(), offset, slice);
+      } else {
+        hash.putBytes(slice);
+        append(offset, slice);
+      }
+      offset += slice.length;
+    }
+
+    LargeValue end() {
+      return like.orElseGet(
+          () -> finish(new LargeValue(value.text(), value.length(), hash.hash().toString())));
+    }
   }
 
   /** Keeps the bytes that one row has with it, as far as another one names them. */
@@ -94,13 +128,12 @@ public final class ValueFiles implements LargeValues {
     for (LargeValue value : LargeValue.among(naming.values())) {
       for (SqliteValue same : source.values()) {
         if (!(same instanceof LargeValue) && value.equals(same)) {
-          Path partial = begin(value.digest());
           append(
-              partial,
+              0,
               same instanceof SqliteValue.Text(byte[] text)
                   ? text
                   : ((SqliteValue.Blob) same).bytes());
-          finish(partial, value.digest());
+          var unused = finish(value);
         }
       }
     }
@@ -117,63 +150,60 @@ public final class ValueFiles implements LargeValues {
     if (has(value.digest())) {
       return true;
     }
-    Path partial = piece.getOffset() == 0 ? begin(value.digest()) : partial(value.digest());
-    append(partial, ValueBytes.bytes(piece));
+    append(piece.getOffset(), ValueBytes.bytes(piece));
     if (piece.getFollowing() == 0) {
-      try {
-        if (!MoreFiles.asByteSource(partial)
-            .hash(Hashing.sha256())
-            .toString()
-            .equals(value.digest())) {
-          throw new IOException("its bytes are damaged");
-        }
-      } catch (IOException e) {
-        throw failed(e);
-      }
-      finish(partial, value.digest());
+      var unused = finish(value);
     }
     return piece.getFollowing() == 0;
   }
 
-  private Path partial(String digest) {
-    String name = digest + "." + Thread.currentThread().threadId() + PARTIAL;
+  /** Each thread writes one value at a time. */
+  private Path partial() {
+    String name = Thread.currentThread().threadId() + ".partial";
     used.add(name);
     return directory.resolve(name);
   }
 
-  private Path begin(String digest) {
-    Path partial = partial(digest);
+  private void append(long offset, byte[] bytes) {
+    Path partial = partial();
     try {
-      if (!Files.isDirectory(directory)) {
-        WalSync.force(Files.createDirectories(directory).resolveSibling(""));
+      if (offset == 0) {
+        if (!Files.isDirectory(directory)) {
+          WalSync.force(Files.createDirectories(directory).resolveSibling(""));
+        }
+        Files.deleteIfExists(partial);
+        var unused = PrivateFiles.create(partial);
       }
-      Files.deleteIfExists(partial);
-      return PrivateFiles.create(partial);
-    } catch (IOException e) {
-      throw failed(e);
-    }
-  }
-
-  private void append(Path partial, byte[] bytes) {
-    try {
+      checkSize(partial, offset);
       Files.write(partial, bytes, StandardOpenOption.APPEND);
     } catch (IOException e) {
-      partial.toFile().delete(); // the disk may be full; otherwise a round deletes it
+      var unused = partial.toFile().delete(); // the disk may be full; otherwise a round deletes it
+
       throw failed(e);
     }
   }
 
-  private void finish(Path partial, String digest) {
+  private static void checkSize(Path partial, long size) throws IOException {
+    if (Files.size(partial) != size) {
+      throw new IOException("a piece of it is missing");
+    }
+  }
+
+  private LargeValue finish(LargeValue value) {
+    Path partial = partial();
     try {
+      checkSize(partial, value.length());
       WalSync.force(partial);
       synchronized (this) {
-        used.add(digest);
-        Files.move(partial, directory.resolve(digest), StandardCopyOption.ATOMIC_MOVE);
+        used.add(value.digest());
+        Files.move(partial, directory.resolve(value.digest()), StandardCopyOption.ATOMIC_MOVE);
       }
       WalSync.force(directory);
     } catch (IOException e) {
       throw failed(e);
     }
+    known.add(value);
+    return value;
   }
 
   private SqliteReplicationException failed(IOException e) {
