@@ -89,7 +89,7 @@ def set_up(servers: list[Server]) -> None:
     """init, join, and the page's commands."""
     first, *others = servers
     first.do("sqlite3 shop.db \"CREATE TABLE words(word TEXT PRIMARY KEY, n); INSERT INTO words VALUES('one', 1)\"")
-    first.begin(f"marmot init shop.db {first.addresses}", "token revoke")
+    first.begin(f"marmot init shop.db --writers all {first.addresses}", "token revoke")
     join = join_line(first.said()).partition(" --db-path")[0]
     for server in others:
         server.begin(f"{join} --db-path shop.db {server.addresses}", " is ready. ")

@@ -166,7 +166,7 @@ def _recover(machines: list[Machine], clients: list[Client]) -> None:
     """Root recovers services on the last server, one of which belongs to another user."""
     _found(machines, """install -d -o ntfy /srv/rows
         runuser -u ntfy sqlite3 /srv/rows/app.db 'CREATE TABLE t(k TEXT NOT NULL PRIMARY KEY)'
-        marmot init --service --cluster rows --advertise $OWN /srv/rows/app.db""")
+        marmot init --service --cluster rows --writers all --advertise $OWN /srv/rows/app.db""")
     *lost, survivor = machines
     for machine in lost:
         machine.crash()

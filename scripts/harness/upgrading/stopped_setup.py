@@ -24,7 +24,7 @@ def make(home: Path, old: str) -> None:
     """Node 1 has run, and has an unsent commit. Node 2 has its credentials, and has not started."""
     one, two = nodes = new_nodes(str(home), 2)
     one.create("CREATE TABLE note(body TEXT PRIMARY KEY); INSERT INTO note VALUES('first')")
-    token = re.findall(r"MARMOT_TOKEN=(\S+)", _set_up(one, old, "init"))[0]
+    token = re.findall(r"MARMOT_TOKEN=(\S+)", _set_up(one, old, "init", "--writers=all"))[0]
     with Cluster([one]) as cluster:
         one.run([old, "run", f"--state-dir={one.home}/state"], os.environ | PAST)
         cluster.await_ready()

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -19,9 +20,11 @@ import java.util.regex.Pattern;
  * What the tables of a file tell about its application. Immutable.
  *
  * @param queuesAndLocks each names a table, and what only one node may decide in it
+ * @param caches the tables that have the very columns of a framework's cache
  * @param wideKeys the framework, if it is known to read keys as 64-bit integers
  */
-public record Frameworks(List<String> queuesAndLocks, Optional<String> wideKeys) {
+public record Frameworks(
+    List<String> queuesAndLocks, List<String> caches, Optional<String> wideKeys) {
   private static final Duration LOCK_WAIT = Duration.ofSeconds(2);
 
   /** The first one that fits a table names it. A table's name may have a prefix. */
@@ -48,6 +51,21 @@ public record Frameworks(List<String> queuesAndLocks, Optional<String> wideKeys)
           Sign.of("ShedLock", "shedlock"),
           Sign.of("lock_version", ".+", "lock_version"),
           Sign.of("locked_by", ".+", "locked_by", "locked_at"));
+
+  private static final List<Sign> CACHES =
+      List.of(
+          Sign.of("Django", ".+", "cache_key", "value", "expires"),
+          Sign.of("Laravel", "cache", "key", "value", "expiration"),
+          Sign.of(
+              "Solid Cache",
+              "solid_cache_entries",
+              "id",
+              "key",
+              "value",
+              "created_at",
+              "key_hash",
+              "byte_size"),
+          Sign.of("Symfony", "cache_items", "item_id", "item_data", "item_lifetime", "item_time"));
 
   /**
    * Django declares every key as integer, but a reference to a BigAutoField as bigint. Its own
@@ -84,8 +102,14 @@ public record Frameworks(List<String> queuesAndLocks, Optional<String> wideKeys)
     DatabaseFile file = new DatabaseFile(database, LOCK_WAIT);
     try (Connection connection = file.connectReadOnly()) {
       Map<String, String> found = new LinkedHashMap<>();
+      List<String> caches = new ArrayList<>();
       for (String table : replicated) {
         Set<String> columns = columns(connection, table);
+        if (CACHES.stream()
+            .anyMatch(
+                sign -> sign.fits(table, columns) && sign.columns().size() == columns.size())) {
+          caches.add(table);
+        }
         SIGNS.stream()
             .filter(sign -> sign.fits(table, columns))
             .findFirst()
@@ -93,6 +117,7 @@ public record Frameworks(List<String> queuesAndLocks, Optional<String> wideKeys)
       }
       return new Frameworks(
           List.copyOf(found.values()),
+          List.copyOf(caches),
           replicated.isEmpty() ? Optional.empty() : withWideKeys(connection));
     } catch (SQLException e) {
       throw file.explained("examine", e);

@@ -29,7 +29,7 @@ public record ProxyConfig(
   /**
    * Which requests need the primary. Immutable.
    *
-   * @param forwardAll the application runs only on the primary
+   * @param forwardAll reads need the newest rows too
    * @param upgrades the protocols besides WebSocket that pass, in lower case
    */
   public record Routing(
@@ -67,7 +67,7 @@ public record ProxyConfig(
         spec,
         "proxy-forward",
         "writes|all",
-        "Requests for the primary; default writes, or all with --exec.");
+        "With writes, a node answers GET requests from its own file, which may lag; default all.");
     NodeOptions.values(
         spec, "proxy-write-paths", "PATTERN,...", "Paths that always write, such as /oauth/*.");
     NodeOptions.values(spec, "proxy-read-paths", "PATTERN,...", "Paths that never write.");
@@ -117,10 +117,7 @@ public record ProxyConfig(
     Optional<Address> application = values.read("proxy-to", text -> application(text, listen));
     Routing routing =
         new Routing(
-            values
-                .word("proxy-forward", "writes", "all")
-                .map("all"::equals)
-                .orElse(values.given("exec").isPresent()),
+            values.word("proxy-forward", "writes", "all").map("all"::equals).orElse(true),
             values.list("proxy-write-paths", ProxyConfig::path),
             values.list("proxy-read-paths", ProxyConfig::path),
             values.list("proxy-upgrades", ProxyConfig::protocol));

@@ -20,11 +20,13 @@ class ProxyConfigTest {
   }
 
   @Test
-  void supervisedApplication_getsAllRequestsOnThePrimary() {
+  void readsFromALaggingFile_areAChoice() {
     ProxyConfig plain = ProxyConfig.read(new ConfigValues(LEAST)).orElseThrow();
     assertThat(plain.application()).isEqualTo(new Address("localhost", 3000));
-    assertThat(plain.routing().forwardAll()).isFalse();
-    assertThat(ProxyConfig.read(with("exec", "app")).orElseThrow().routing().forwardAll()).isTrue();
+    assertThat(plain.routing().forwardAll()).isTrue();
+    assertThat(
+            ProxyConfig.read(with("proxy-forward", "writes")).orElseThrow().routing().forwardAll())
+        .isFalse();
   }
 
   @ParameterizedTest

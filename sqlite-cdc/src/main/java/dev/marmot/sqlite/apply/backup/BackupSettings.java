@@ -2,6 +2,7 @@ package dev.marmot.sqlite.apply.backup;
 
 import dev.marmot.sqlite.WriterTerm;
 import dev.marmot.sqlite.capture.patch.MergePolicy;
+import dev.marmot.sqlite.capture.patch.PolicyRule;
 import dev.marmot.sqlite.file.bookkeeping.Bookkeeping;
 import dev.marmot.sqlite.file.bookkeeping.StoredTerm;
 import dev.marmot.sqlite.file.db.DatabaseFile;
@@ -79,6 +80,13 @@ public record BackupSettings(MergePolicy policy, Map<String, String> options) {
       options.put("standby-writes", "replicate");
     }
     return new BackupSettings(MergePolicy.load(connection).orElse(MergePolicy.MERGE), options);
+  }
+
+  /** The same with further rules, unless an operator has chosen the policy. */
+  public BackupSettings with(List<PolicyRule> rules) {
+    return policy.equals(MergePolicy.MERGE)
+        ? new BackupSettings(policy.changed(rules, List.of()), options)
+        : this;
   }
 
   public String text() {

@@ -143,6 +143,21 @@ public record PolicyRule(Kind kind, Optional<String> table, List<String> columns
     return kind == Kind.MERGE || kind == Kind.OVERWRITE || kind == Kind.DISPOSABLE;
   }
 
+  /** The shell command that adds some rules. */
+  public static String command(List<PolicyRule> rules) {
+    String text =
+        rules.stream().distinct().map(PolicyRule::toString).collect(Collectors.joining("; "));
+    return "marmot policy add '" + text.replace("'", "'\\''") + "'";
+  }
+
+  public static PolicyRule counter(String table, String column) {
+    return new PolicyRule(Kind.COUNTER, Optional.of(table), List.of(column));
+  }
+
+  public static PolicyRule disposable(String table) {
+    return new PolicyRule(Kind.DISPOSABLE, Optional.of(table), List.of());
+  }
+
   /** As {@link #parse} reads it. */
   @Override
   public String toString() {

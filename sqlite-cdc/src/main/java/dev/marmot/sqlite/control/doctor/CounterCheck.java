@@ -8,6 +8,7 @@ import dev.marmot.sqlite.schema.Counters;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
 import dev.marmot.sqlite.schema.TableSchema.UserTrigger;
+import dev.marmot.sqlite.schema.TellingNames;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -23,16 +24,6 @@ import org.jspecify.annotations.Nullable;
  * examination.
  */
 record CounterCheck(Connection connection, MergePolicy policy, Findings findings) {
-  /** The schema does not say what the application adds to, so names decide. */
-  private static final Pattern NAME =
-      Pattern.compile(
-          "num_.*|(.*_)?(count|counter|views|visits|hits|clicks|likes|votes|downloads|stock|quantity|qty|balance|bal|credits|points)");
-
-  /** As Django, Laravel, Rails, Symfony, Drupal, MediaWiki and diskcache name theirs. */
-  private static final Pattern CACHE =
-      Pattern.compile(
-          "(.*_|object|l10n_)?cache(_(table|entry|entries|items?|data|default|page|render))?");
-
   private static final Pattern CURRENCY = Pattern.compile("(?:(.+)_)?currency(?:_code|_id)?");
   private static final Pattern AMOUNT = Pattern.compile("(.*_)?(amount|price|total|cost|cents)");
 
@@ -68,7 +59,9 @@ record CounterCheck(Connection connection, MergePolicy policy, Findings findings
           ("its trigger %s counts in %s: where two nodes write at the same time, each counts without the other, and"
                   + " last-writer-wins keeps only one of the counts")
               .formatted(trigger.name(), columns(open)),
-          "declare integers with " + command(open) + ", or write this table on one node only");
+          "declare integers with "
+              + command(rules(open))
+              + ", or write this table on one node only");
     }
   }
 
@@ -82,10 +75,12 @@ record CounterCheck(Connection connection, MergePolicy policy, Findings findings
   /** An amount and its currency that come from different writes are a price that nobody set. */
   void amounts(TableSchema table) {
     for (String currency : table.columns()) {
-      Matcher name = CURRENCY.matcher(snakeCase(currency));
+      Matcher name = CURRENCY.matcher(TellingNames.snakeCase(currency));
       List<String> amounts =
           table.columns().stream()
-              .filter(column -> name.matches() && isAmount(snakeCase(column), name.group(1)))
+              .filter(
+                  column ->
+                      name.matches() && isAmount(TellingNames.snakeCase(column), name.group(1)))
               .toList();
       if (!amounts.isEmpty()
           && policy.merges(table.name())
@@ -99,7 +94,7 @@ record CounterCheck(Connection connection, MergePolicy policy, Findings findings
             "table " + table.name(),
             "concurrent updates can combine %s of one write with %s of another"
                 .formatted(String.join(", ", amounts), currency),
-            "if they belong together, run " + command(rule.toString()));
+            "if they belong together, run " + command(List.of(rule)));
       }
     }
   }
@@ -110,14 +105,10 @@ record CounterCheck(Connection connection, MergePolicy policy, Findings findings
         : List.of(prefix, prefix + "_amount", prefix + "_cents").contains(column);
   }
 
-  private static String snakeCase(String column) {
-    return Sql.fold(column.replaceAll("(?<=[a-z])(?=[A-Z])", "_"));
-  }
-
   void names(TableSchema table) throws SQLException {
     List<String> named =
         table.columns().stream()
-            .filter(column -> NAME.matcher(snakeCase(column)).matches())
+            .filter(TellingNames::isCounter)
             .filter(column -> !policy.counts(table.name(), column))
             .toList();
     if (named.isEmpty()) {
@@ -127,17 +118,16 @@ record CounterCheck(Connection connection, MergePolicy policy, Findings findings
     List<String> columns =
         named.stream().filter(column -> ties.whyNoCounter(Sql.fold(column)).isEmpty()).toList();
     if (!columns.isEmpty()) {
+      List<PolicyRule> rules =
+          rules(
+              columns.stream().map(column -> new Counters.Counted(table.name(), column)).toList());
+      findings.suggest(rules);
       findings.note(
-          Topic.COUNTER_NAME,
           "table " + table.name(),
           "the application may add to "
               + String.join(", ", columns)
               + ": of two concurrent increments, last-writer-wins keeps one",
-          "if it does, run "
-              + command(
-                  columns.stream()
-                      .map(column -> new Counters.Counted(table.name(), column))
-                      .toList()));
+          "if it does, run " + command(rules));
     }
   }
 
@@ -145,39 +135,28 @@ record CounterCheck(Connection connection, MergePolicy policy, Findings findings
     boolean ofDjango =
         table.columns().equals(List.of("value", "expires"))
             && table.shape().keyColumns().equals(List.of("cache_key"));
-    if ((ofDjango || CACHE.matcher(snakeCase(table.name())).matches())
-        && !policy.isDisposable(table.name())) {
-      PolicyRule rule =
-          new PolicyRule(PolicyRule.Kind.DISPOSABLE, Optional.of(table.name()), List.of());
+    if ((ofDjango || TellingNames.isCache(table.name())) && !policy.isDisposable(table.name())) {
+      List<PolicyRule> rule = List.of(PolicyRule.disposable(table.name()));
+      findings.suggest(rule);
       findings.note(
-          Topic.CACHE,
           "table " + table.name(),
           "it looks like a cache: each row that two nodes fill at once is logged as a conflict",
-          "if its rows may be lost, run " + command(rule.toString()));
+          "if its rows may be lost, run " + command(rule));
     }
   }
 
-  private String command(List<Counters.Counted> columns) {
+  private List<PolicyRule> rules(List<Counters.Counted> columns) {
     Stream<PolicyRule> merge =
         columns.stream()
             .map(Counters.Counted::table)
             .filter(table -> !policy.merges(table))
             .map(table -> new PolicyRule(PolicyRule.Kind.MERGE, Optional.of(table), List.of()));
-    Stream<PolicyRule> counters =
-        columns.stream()
-            .map(
-                it ->
-                    new PolicyRule(
-                        PolicyRule.Kind.COUNTER, Optional.of(it.table()), List.of(it.column())));
-    String rules =
-        Stream.concat(merge, counters)
-            .distinct()
-            .map(PolicyRule::toString)
-            .collect(Collectors.joining("; "));
-    return command(rules);
+    return Stream.concat(
+            merge, columns.stream().map(it -> PolicyRule.counter(it.table(), it.column())))
+        .toList();
   }
 
-  private static String command(String rules) {
-    return "`marmot policy add '" + rules.replace("'", "'\\''") + "'`";
+  private static String command(List<PolicyRule> rules) {
+    return "`" + PolicyRule.command(rules) + "`";
   }
 }

@@ -77,7 +77,7 @@ public final class Doctor {
       FileCheck check = new FileCheck(path, connection, findings);
       check.settings();
       if (integrity && !check.integrity()) {
-        return new Report(check.facts(), List.of(), findings.worstFirst());
+        return new Report(check.facts(), List.of(), findings.worstFirst(), List.of());
       }
       check.leftovers();
       check.otherDatabases(excluded);
@@ -92,7 +92,8 @@ public final class Doctor {
       return new Report(
           check.facts(),
           schema.all().stream().map(TableSchema::name).sorted().toList(),
-          findings.worstFirst());
+          findings.worstFirst(),
+          findings.rules());
     } catch (SQLException e) {
       throw new DatabaseFileException(
           "cannot examine "

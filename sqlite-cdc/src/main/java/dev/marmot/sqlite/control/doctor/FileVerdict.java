@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.control.doctor;
 
+import dev.marmot.sqlite.capture.patch.PolicyRule;
 import dev.marmot.sqlite.control.doctor.Report.Finding;
 import dev.marmot.sqlite.control.doctor.Report.Level;
 import dev.marmot.sqlite.control.doctor.Report.Topic;
@@ -19,6 +20,7 @@ import java.util.stream.Collectors;
 public record FileVerdict(boolean singleWriter, List<String> lines) {
   static final int MOST_LINES = 10;
   private static final int MOST_NAMES = 4;
+  private static final int MOST_RULES = 10;
   private static final String SEVERAL = "Writers: several nodes";
 
   private static final Map<Topic, String> LOSSES =
@@ -73,22 +75,9 @@ public record FileVerdict(boolean singleWriter, List<String> lines) {
               ? List.of(
                   essential("Writers: one primary (--writers primary), so no writes conflict."))
               : writers(report, losses));
-      List<Finding> counters = about(report, Topic.COUNTER_NAME);
-      if (!onePrimary && !counters.isEmpty()) {
-        lines.add(
-            new Line(
-                Rank.WARNING,
-                "Possible counters, to declare with `marmot policy`: " + names(counters) + ".",
-                0));
-      }
-      List<Finding> caches = about(report, Topic.CACHE);
-      if (!onePrimary && !caches.isEmpty()) {
-        lines.add(
-            new Line(
-                Rank.OPTION,
-                "Possible caches, for `marmot policy add disposable TABLE`: %s."
-                    .formatted(names(caches)),
-                0));
+      if (!onePrimary) {
+        lines.addAll(rules(report, false, "If the application only adds to these columns, run"));
+        lines.addAll(rules(report, true, "If these tables are caches, run"));
       }
       lines.add(
           essential(
@@ -112,6 +101,17 @@ public record FileVerdict(boolean singleWriter, List<String> lines) {
                         ? "Writers: set --writers primary; " + reason + "."
                         : line)
             .toList());
+  }
+
+  private static List<Line> rules(Report report, boolean caches, String condition) {
+    List<PolicyRule> rules =
+        report.rules().stream()
+            .filter(it -> (it.kind() == PolicyRule.Kind.DISPOSABLE) == caches)
+            .limit(MOST_RULES)
+            .toList();
+    return rules.isEmpty()
+        ? List.of()
+        : List.of(new Line(Rank.OPTION, condition + ": " + PolicyRule.command(rules), 0));
   }
 
   private static String headline(String file, Report report) {

@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.control.doctor;
 
+import dev.marmot.sqlite.capture.patch.PolicyRule;
 import dev.marmot.sqlite.control.doctor.Report.Finding;
 import dev.marmot.sqlite.control.doctor.Report.Level;
 import dev.marmot.sqlite.control.doctor.Report.Topic;
@@ -10,6 +11,16 @@ import java.util.List;
 /** Gathers findings. Confined to one thread. */
 final class Findings {
   private final List<Finding> all = new ArrayList<>();
+
+  private final List<PolicyRule> rules = new ArrayList<>();
+
+  void suggest(List<PolicyRule> more) {
+    rules.addAll(more);
+  }
+
+  List<PolicyRule> rules() {
+    return rules;
+  }
 
   void problem(String subject, String what, String advice) {
     all.add(new Finding(Level.PROBLEM, Topic.OTHER, subject, what, advice));

@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.control.doctor;
 
+import dev.marmot.sqlite.capture.patch.PolicyRule;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -10,12 +11,24 @@ import java.util.TreeMap;
  * @param facts settings of the file by name
  * @param replicated names of the tables that replicate
  * @param findings the worst first
+ * @param rules those that the names of columns and tables suggest
  */
-public record Report(Map<String, String> facts, List<String> replicated, List<Finding> findings) {
+public record Report(
+    Map<String, String> facts,
+    List<String> replicated,
+    List<Finding> findings,
+    List<PolicyRule> rules) {
   public Report {
     facts = Map.copyOf(new TreeMap<>(facts));
     replicated = List.copyOf(replicated);
     findings = List.copyOf(findings);
+    rules = List.copyOf(rules);
+  }
+
+  /** The same for a cluster that gets these rules. */
+  public Report given(List<PolicyRule> added) {
+    return new Report(
+        facts, replicated, findings, rules.stream().filter(it -> !added.contains(it)).toList());
   }
 
   /** Whether nothing keeps the file, or one of its tables, from replicating. */
@@ -41,10 +54,7 @@ public record Report(Map<String, String> facts, List<String> replicated, List<Fi
     DOCUMENTS,
     /** A trigger that counts. */
     COUNTER,
-    /** A column whose name suggests a counter. */
-    COUNTER_NAME,
-    /** A table whose name suggests a cache. */
-    CACHE,
+
     /** A referenced key that two nodes can give to different rows. */
     CHOSEN_KEY,
     /** Another tool that needs a setting. */

@@ -2,6 +2,7 @@ package dev.marmot.sqlite.control.doctor;
 
 import dev.marmot.sqlite.control.doctor.Report.Topic;
 import dev.marmot.sqlite.file.db.Query;
+import dev.marmot.sqlite.file.db.Statements;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.LockTables;
 import dev.marmot.sqlite.schema.OtherReplicators;
@@ -10,11 +11,13 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
 /** Recognises other tools by their tables, and says what each needs beside Marmot. Stateless. */
 final class ToolCheck {
+  private static final Set<String> POCKETBASE = Set.of("_collections", "_params", "_superusers");
   private static final List<Inspector> INSPECTORS =
       List.of(
           new Inspector(
@@ -30,7 +33,7 @@ final class ToolCheck {
               "in drizzle.config.ts, set tablesFilter: [\"!__marmot_*\"]"),
           new Inspector(
               "PocketBase",
-              Set.of("_collections", "_params", "_superusers"),
+              POCKETBASE,
               "it caches its collections and settings, so other nodes keep old rules and accept revoked tokens",
               "install the middleware of docs/guides/pocketbase.md on every server"),
           new Inspector(
@@ -83,11 +86,37 @@ final class ToolCheck {
         findings.warning(Topic.TOOL, tool.name(), tool.what(), tool.advice());
       }
     }
+    if (folded.containsAll(POCKETBASE)
+        && Statements.number(
+                connection,
+                "SELECT count(*) FROM pragma_table_info('_params') WHERE name IN ('id','value')")
+            == 2) {
+      pocketBaseBackups(connection, findings);
+    }
     columns(schema, findings);
     for (String table : tables) {
       OtherReplicators.owner(table).ifPresent(owner -> leftOut(table, owner, findings));
       LockTables.owner(table).ifPresent(owner -> lock(table, owner, schema, findings));
     }
+  }
+
+  /** Its settings are JSON, unless they are encrypted. */
+  private static void pocketBaseBackups(Connection connection, Findings findings)
+      throws SQLException {
+    Optional<String> schedule =
+        Statements.text(
+            connection,
+            "SELECT iif(json_valid(CAST(value AS TEXT)), ifnull(json_extract(CAST(value AS TEXT), '$.backups.cron'), ''), '') FROM main._params WHERE id='settings'");
+    schedule
+        .filter(cron -> !cron.isBlank())
+        .ifPresent(
+            cron ->
+                findings.warning(
+                    Topic.TOOL,
+                    "PocketBase's backups",
+                    "its schedule \"%s\" zips the file while Marmot writes it, which gives corrupt copies"
+                        .formatted(cron),
+                    "turn it off under Settings, Backups, and back up as docs/guides/pocketbase.md says"));
   }
 
   /** sqlite-jdbc lists all columns in one compound SELECT, of which SQLite allows 500 terms. */

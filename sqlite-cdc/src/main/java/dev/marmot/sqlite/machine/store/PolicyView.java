@@ -12,8 +12,10 @@ import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** The merge policy of a store, and its before-images. Thread-safe. */
 public final class PolicyView {
@@ -56,6 +58,37 @@ public final class PolicyView {
               }
               return lines;
             });
+  }
+
+  /** For the status: the commands that end recurring conflicts. */
+  public List<String> hints(long nowMillis) {
+    RuleHints hints =
+        file.sides().status().read("read the conflict log", in -> new RuleHints(in, nowMillis));
+    return Stream.concat(
+            hint(
+                hints.counters(),
+                "concurrent updates keep losing counts; if the application only adds to these columns, run `%s`"),
+            hint(
+                hints.caches(),
+                "nodes keep filling the same rows at once; if these tables are caches, run `%s`"))
+        .toList();
+  }
+
+  private Stream<String> hint(List<PolicyRule> rules, String text) {
+    MergePolicy policy = present();
+    List<PolicyRule> useful =
+        rules.stream()
+            .filter(
+                rule -> !policy.rules().contains(rule) && problems(policy, List.of(rule)).isEmpty())
+            .filter(
+                rule ->
+                    rule.columns().stream()
+                        .noneMatch(it -> policy.counts(rule.table().orElseThrow(), it)))
+            .sorted(Comparator.comparing(PolicyRule::toString))
+            .toList();
+    return useful.isEmpty()
+        ? Stream.empty()
+        : Stream.of(text.formatted(PolicyRule.command(useful)));
   }
 
   private static Optional<String> problem(

@@ -11,6 +11,7 @@ import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.proto.v1.DoctorReport;
 import dev.marmot.sqlite.apply.backup.BackupSettings;
+import dev.marmot.sqlite.capture.patch.PolicyRule;
 import dev.marmot.sqlite.control.doctor.Doctor;
 import dev.marmot.sqlite.control.doctor.FileVerdict;
 import dev.marmot.sqlite.control.doctor.Report;
@@ -23,6 +24,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -86,13 +88,16 @@ final class InitCommand implements Callable<Integer> {
     }
     Optional<JoinToken> token = alone ? Founder.firstToken(setup.state) : Optional.empty();
     setup.save(Founder.NODE);
-    setup.start(
+    List<String> next =
+        new ArrayList<>(alone ? SiteAdvice.balancer(advertise.host(), setup.options) : List.of());
+    next.addAll(
         token
             .map(
                 it ->
                     JoinText.of(
                         it, List.of(advertise.toString()), setup.options, setup.serviceFlags()))
             .orElse(List.of("To add a server: marmot token create")));
+    setup.start(next);
     return ExitCode.OK.number();
   }
 
@@ -151,7 +156,7 @@ final class InitCommand implements Callable<Integer> {
   }
 
   private boolean examineDatabase(
-      Path database, TablePatterns excluded, Map<String, String> options) {
+      Path database, TablePatterns excluded, Map<String, String> options) throws IOException {
     Report report = new Doctor(excluded, true).examine(database);
     BackupSettings restored = BackupSettings.of(database);
     WritersChoice.inherit(restored, options);
@@ -159,8 +164,10 @@ final class InitCommand implements Callable<Integer> {
       print(List.of("The database brings " + String.join(", ", restored.words()) + "."));
     }
     Frameworks frameworks = Frameworks.of(database, report.replicated());
+    List<PolicyRule> sure = frameworks.caches().stream().map(PolicyRule::disposable).toList();
+    report = report.given(sure);
     Optional<String> contention = WritersChoice.contention(frameworks);
-    boolean onePrimary = options.getOrDefault("writers", "").strip().equalsIgnoreCase("primary");
+    boolean onePrimary = SiteAdvice.hasPrimary(options);
     FileVerdict verdict = FileVerdict.of(database.toString(), report, onePrimary);
     if (!options.containsKey("writers") && !verdict.singleWriter() && contention.isPresent()) {
       verdict = FileVerdict.of(database.toString(), report, true); // it must not advise all writers
@@ -184,9 +191,16 @@ final class InitCommand implements Callable<Integer> {
               why -> print(List.of("warning: " + why + "; --writers primary prevents that")));
       reserveKeys(frameworks.wideKeys(), options);
     }
-    if (!options.getOrDefault("writers", "").strip().equalsIgnoreCase("primary")) {
+    if (!restored.with(sure).equals(restored)) {
+      print(
+          List.of(
+              "Using the rule `disposable` for %s, since a cache may lose rows."
+                  .formatted(String.join(", ", frameworks.caches()))));
+    }
+    if (!SiteAdvice.hasPrimary(options)) {
       print(List.of(MirrorSpace.line(database)));
     }
+    print(List.of(SiteAdvice.files(database, options)));
     return report.replicates();
   }
 
@@ -214,11 +228,15 @@ final class InitCommand implements Callable<Integer> {
   }
 
   private void choose(WritersChoice choice, Map<String, String> options) {
-    options.put("writers", choice.writers());
-    print(
-        List.of(
-            "Using --writers %s, because %s. `marmot writers` changes that later."
-                .formatted(choice.writers(), choice.reason())));
+    if (choice.primary()) {
+      options.put("writers", "primary");
+      print(
+          List.of(
+              "Using --writers primary, because %s. `marmot writers` changes that later."
+                  .formatted(choice.reason())));
+    } else {
+      options.put("writers", choice.ask(new Question(environment)));
+    }
     reserveKeys(choice.wideKeys(), options);
   }
 

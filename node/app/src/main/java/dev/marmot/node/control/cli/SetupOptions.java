@@ -88,7 +88,7 @@ final class SetupOptions {
       case "advertise" ->
           "Address at which the other servers reach this one; default: detected, with port 8610.";
       case "writers" ->
-          "Which nodes may write; default: primary with --exec or --proxy, otherwise what the schema suggests.";
+          "Which nodes may write; default: primary with --exec or --proxy, or if the schema needs it. Otherwise a terminal is asked, and a script must give it.";
       case "witness" -> "Vote without the data, the application and the CA's key.";
       case "non-voting" -> "Become a read replica that does not vote.";
       case "db-path" -> "SQLite database whose rows replicate.";

@@ -5,6 +5,8 @@ import dev.marmot.node.backup.store.AmbiguousStoreException;
 import dev.marmot.node.backup.store.Archive;
 import dev.marmot.node.backup.store.Retrieval;
 import dev.marmot.node.common.units.Lists;
+import dev.marmot.node.control.ControlException;
+import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.raft.file.FileTrees;
 import dev.marmot.sqlite.apply.backup.BackupSettings;
 import dev.marmot.sqlite.control.doctor.Doctor;
@@ -19,20 +21,47 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The value of {@code --writers} that {@code init} chooses for a database. Immutable.
+ * What {@code init} knows about {@code --writers}. No schema proves that several are safe.
+ * Immutable.
  *
+ * @param primary whether it chooses one; otherwise the operator must choose
  * @param wideKeys see {@link Frameworks#wideKeys}
  */
-record WritersChoice(String writers, String reason, Optional<String> wideKeys) {
-  static final WritersChoice NO_TABLES = new WritersChoice("all", "there are no tables yet");
+record WritersChoice(boolean primary, String reason, Optional<String> wideKeys) {
+  static final WritersChoice NO_TABLES = new WritersChoice(false, "there are no tables yet");
 
-  private WritersChoice(String writers, String reason) {
-    this(writers, reason, Optional.empty());
+  private static final String CHOICES =
+      """
+        --writers primary  One server writes, and another takes over if it fails. Safe for any application.
+        --writers all      Every server writes. Two can spend the same balance or take the same job at once.
+      With either, --proxy lets any server take a website's requests.""";
+
+  private WritersChoice(boolean primary, String reason) {
+    this(primary, reason, Optional.empty());
+  }
+
+  /** Returns {@code primary} or {@code all}, as the person at the terminal answers. */
+  String ask(Question question) {
+    String answer =
+        question.isPossible()
+            ? question.ask(
+                "Which servers may write? Marmot cannot tell: %s.%n%s%nType primary or all:"
+                    .formatted(reason, CHOICES))
+            : "";
+    String word = answer.toLowerCase(Locale.ROOT).replaceFirst("^--writers[ =]*", "");
+    if (!word.matches("primary|all")) {
+      throw new ControlException(
+          Kind.INVALID,
+          "writers: must be given, because %s; nothing was set up. Give --writers primary, which is safe for any application, or --writers all, if two servers may change the same balance, stock or job at once"
+              .formatted(reason));
+    }
+    return word;
   }
 
   /** Empty unless Marmot runs an application or is its proxy. */
@@ -43,8 +72,7 @@ record WritersChoice(String writers, String reason, Optional<String> wideKeys) {
         .map(
             name ->
                 new WritersChoice(
-                    "primary",
-                    "an application under --" + name + " may expect to be the only one"));
+                    true, "an application under --" + name + " may expect to be the only one"));
   }
 
   /**
@@ -54,13 +82,14 @@ record WritersChoice(String writers, String reason, Optional<String> wideKeys) {
       FileVerdict verdict, Frameworks frameworks, String tables, Map<String, String> options) {
     WritersChoice choice =
         (verdict.singleWriter() ? Optional.of("of " + tables) : contention(frameworks))
-            .map(reason -> new WritersChoice("primary", reason))
+            .map(reason -> new WritersChoice(true, reason))
             .or(() -> application(options))
             .orElseGet(
                 () ->
                     new WritersChoice(
-                        "all", "no table numbers its own rows or keeps counts by triggers"));
-    return new WritersChoice(choice.writers, choice.reason, frameworks.wideKeys());
+                        false,
+                        "the tables do not show whether the application tolerates conflicts"));
+    return new WritersChoice(choice.primary, choice.reason, frameworks.wideKeys());
   }
 
   /** Completes the options with those of a backup. */
@@ -99,7 +128,7 @@ record WritersChoice(String writers, String reason, Optional<String> wideKeys) {
         var unused = new Retrieval(store, step -> {}).restore(FromStore.point(options), copy);
         inherit(BackupSettings.of(copy), options);
         if (options.containsKey("writers")) {
-          return new WritersChoice("primary", "the store's cluster had one");
+          return new WritersChoice(true, "the store's cluster had one");
         }
         Report report =
             new Doctor(TablePatterns.of(Lists.parse(options.getOrDefault("exclude", ""))), true)
@@ -117,9 +146,7 @@ record WritersChoice(String writers, String reason, Optional<String> wideKeys) {
     } catch (IOException | SqliteReplicationException | DatabaseFileException e) {
       // Only the node's service may have the store's credentials.
       return new WritersChoice(
-          "all",
-          "the store's tables cannot be checked (%s); run `marmot doctor` once the node is ready"
-              .formatted(e.getMessage()));
+          false, "the store's tables cannot be checked (%s)".formatted(e.getMessage()));
     }
   }
 }

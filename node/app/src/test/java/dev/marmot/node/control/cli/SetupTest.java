@@ -24,9 +24,12 @@ import dev.marmot.raft.Failures;
 import dev.marmot.raft.JobThread;
 import dev.marmot.raft.NodeId;
 import dev.marmot.raft.ratis.peer.PeerClient;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -56,6 +59,9 @@ class SetupTest {
   private final StringWriter output = new StringWriter();
   private final LocalPorts ports;
 
+  /** What is typed if init asks; empty without a terminal. */
+  private Optional<String> answer = Optional.of("all");
+
   @TempDir Path directory;
 
   SetupTest() throws IOException {
@@ -65,14 +71,18 @@ class SetupTest {
   private int marmot(String server, String... words) {
     output.getBuffer().setLength(0);
     PrintWriter out = new PrintWriter(output, true);
-    return Main.run(
-        new Environment(
-            out,
-            out,
-            Map.of("MARMOT_STATE_DIR", state(server).path().toString()),
-            Node::start,
-            Node::cleanup),
-        words);
+    Map<String, String> variables =
+        new HashMap<>(Map.of("MARMOT_STATE_DIR", state(server).path().toString()));
+    InputStream input = System.in;
+    if (words[0].equals("init") && answer.isPresent()) {
+      variables.put("MARMOT_INTERACTIVE", "1");
+      System.setIn(new ByteArrayInputStream(answer.get().getBytes(StandardCharsets.UTF_8)));
+    }
+    try {
+      return Main.run(new Environment(out, out, variables, Node::start, Node::cleanup), words);
+    } finally {
+      System.setIn(input);
+    }
   }
 
   private StateDirectory state(String server) {
@@ -211,6 +221,73 @@ class SetupTest {
     try (RunningNode node = Node.start(NodeConfigLoader.load(options, Map.of()), _ -> {})) {
       node.control().awaitReady(Duration.ofSeconds(60));
     }
+  }
+
+  @Test
+  void init_neverGuessesThatSeveralWritersAreSafe() throws Exception {
+    Path file = database("CREATE TABLE account(id INTEGER PRIMARY KEY, balance INT)");
+    for (Optional<String> none :
+        List.of(Optional.<String>empty(), Optional.of(""), Optional.of("y"))) {
+      answer = none;
+      assertThat(init(file)).isEqualTo(2);
+      assertThat(output.toString()).contains("Give --writers primary", "or --writers all");
+      assertThat(init(directory.resolve("new.db"), "--create-db")).isEqualTo(2);
+      assertThat(state("a").path()).doesNotExist();
+    }
+    answer = Optional.of(" Primary\r\n");
+    assertThat(init(file)).isZero();
+    assertThat(output.toString())
+        .containsSubsequence("account.balance", "Which servers may write?");
+    assertThat(InstalledNode.options(state("a"))).containsEntry("writers", "primary");
+  }
+
+  @Test
+  void init_appliesSureRules_andSaysTheRestOnOneScreen() throws Exception {
+    Path file =
+        database(
+            """
+            CREATE TABLE kept(cache_key TEXT PRIMARY KEY, value TEXT, expires TEXT);
+            CREATE TABLE geo_cache(place TEXT PRIMARY KEY, answer TEXT);
+            CREATE TABLE post(id INTEGER PRIMARY KEY, views INT)""");
+    for (String folder : List.of("assets", "uploads", ".git", "app.db-raft")) {
+      Files.createDirectory(directory.resolve(folder));
+    }
+    String[] site = {
+      "--writers=all", "--proxy=0.0.0.0:" + ports.raft(2).port(), "--proxy-to=localhost:2"
+    };
+    assertThat(init(file, site)).as("%s", output).isZero();
+    assertThat(output.toString())
+        .containsSubsequence(
+            "run: marmot policy add 'counter post.views'",
+            "run: marmot policy add 'disposable geo_cache'",
+            "Using the rule `disposable` for kept,",
+            "(uploads/, assets/)",
+            "option httpchk GET /.marmot/ready",
+            "marmot join");
+    assertThat(output.toString().lines()).hasSizeLessThanOrEqualTo(24);
+    NodeConfig config = NodeConfigLoader.load(InstalledNode.options(state("a")), Map.of());
+    try (RunningNode node = Node.start(config, _ -> {});
+        PaneServer pane = PaneServer.open("n1", config.pane(), node.control())) {
+      node.control().awaitReady(Duration.ofSeconds(60));
+      assertThat(marmot("a", "policy", "--pane=localhost:" + pane.port())).isZero();
+      assertThat(output.toString().lines()).containsExactly("merge *", "disposable kept");
+    }
+  }
+
+  @Test
+  void doctor_namesTheBackupScheduleOfPocketBase() throws Exception {
+    Path file =
+        database(
+            """
+            CREATE TABLE _collections(id TEXT PRIMARY KEY); CREATE TABLE _superusers(id TEXT PRIMARY KEY);
+            CREATE TABLE _params(id TEXT PRIMARY KEY, value JSON);
+            INSERT INTO _params VALUES('settings', CAST('{"backups":{"cron":"0 3 * * *"}}' AS BLOB))""");
+    assertThat(marmot("a", "doctor", file.toString())).isZero();
+    assertThat(output.toString()).contains("its schedule \"0 3 * * *\" zips the file");
+    assertThat(marmot("a", "sql", file.toString(), "UPDATE _params SET value='encrypted'"))
+        .isZero();
+    assertThat(marmot("a", "doctor", file.toString())).isZero();
+    assertThat(output.toString()).doesNotContain("schedule");
   }
 
   @Test

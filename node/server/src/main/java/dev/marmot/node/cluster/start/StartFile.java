@@ -4,12 +4,15 @@ import dev.marmot.node.backup.restore.FromStore;
 import dev.marmot.node.cluster.identity.NodeDirectory;
 import dev.marmot.node.config.Address;
 import dev.marmot.node.config.NodeConfig;
+import dev.marmot.node.config.StateDirectory;
 import dev.marmot.sqlite.apply.backup.BackupSettings;
 import dev.marmot.sqlite.apply.snapshot.Adoption;
+import dev.marmot.sqlite.capture.patch.MergePolicy;
 import dev.marmot.sqlite.file.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.file.content.InitialContent;
 import dev.marmot.sqlite.machine.store.Placeholder;
 import dev.marmot.sqlite.machine.store.SqliteReplicaStore;
+import dev.marmot.sqlite.machine.store.SureRules;
 import dev.marmot.sqlite.machine.store.Unsupported;
 import dev.marmot.sqlite.schema.VersionPolicy;
 import java.io.IOException;
@@ -71,7 +74,7 @@ final class StartFile implements AutoCloseable {
     if (!known && !newcomer && !adopts) {
       refuseUnsupported(holder);
       BackupSettings restored = BackupSettings.of(holder);
-      restored.policy().saveAsFirst(holder);
+      firstPolicy(holder, restored).saveAsFirst(holder);
       FileOptions.firstSettings(config, restored).saveAsFirst(holder);
       if (restored.options().containsKey("writers") && !config.options().containsKey("writers")) {
         log.warn(
@@ -95,6 +98,13 @@ final class StartFile implements AutoCloseable {
     }
     directory.reset(Optional.empty());
     return store;
+  }
+
+  /** A node from {@code init} is the only founder, so no other file can suggest other rules. */
+  private MergePolicy firstPolicy(Path file, BackupSettings restored) {
+    return config.options().containsKey(StateDirectory.OPTION)
+        ? restored.with(SureRules.of(file, options.excluded())).policy()
+        : restored.policy();
   }
 
   /** Writes to such a table would stay on this node. */

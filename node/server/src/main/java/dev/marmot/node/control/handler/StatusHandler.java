@@ -109,6 +109,7 @@ record StatusHandler(
           .setPendingChanges(store.pendingChanges(state.newestOwnSeq()))
           .addAllWarnings(store.warnings())
           .addAllWarnings(new PolicyHandler(node).warnings())
+          .addAllWarnings(store.policy().hints(System.currentTimeMillis()))
           .setMergeFallbacks(store.policy().fallbacks())
           .setBeforeImageBytes(store.policy().beforeImageBytes())
           .setConflicts(counts.conflicts())

@@ -1,5 +1,6 @@
 package dev.marmot.node.failover.exec;
 
+import dev.marmot.node.config.Address;
 import dev.marmot.node.config.ExecConfig;
 import dev.marmot.node.config.HealthConfig;
 import dev.marmot.node.config.NodeConfig;
@@ -102,6 +103,12 @@ public final class ApplicationCommand {
   private static boolean isOnPath(String tool) {
     return Stream.of(System.getenv().getOrDefault("PATH", "/usr/bin:/bin").split(":", -1))
         .anyMatch(folder -> Files.isExecutable(Path.of(folder, tool)));
+  }
+
+  /** What this node has learned about the program at the address of its application. */
+  KnownWebServer webServer(Optional<Address> address) {
+    return new KnownWebServer(
+        stopDue.resolveSibling("application-web-server"), address + " " + config.command());
   }
 
   ApplicationOutput output() {

@@ -49,6 +49,7 @@ public final class Supervisor implements AutoCloseable {
   private final ApplicationMeters meters;
   private final Upstream upstream;
   private final ApplicationPort port;
+  private final KnownWebServer webServer;
   private final Thread thread;
   private final Semaphore changes = new Semaphore(0);
   private final Queue<CompletableFuture<StepWarnings>> releases = new ConcurrentLinkedQueue<>();
@@ -112,6 +113,7 @@ public final class Supervisor implements AutoCloseable {
             upstream.address(),
             command.data(),
             () -> run == null && access.view().role() == WriterRole.STANDBY);
+    this.webServer = command.webServer(upstream.address());
     this.meters = meters;
     this.command = command;
     this.access = access;
@@ -319,8 +321,8 @@ public final class Supervisor implements AutoCloseable {
       watch(current);
     } else if (!awaitsStepDown() && mayStart(view)) {
       switch (port.occupant()) {
-        case NONE -> launch(view.term(), Optional.empty());
-        case UNKNOWN -> launch(view.term(), upstream.address().map(ForeignListener::new));
+        case NONE -> launch(view.term(), false);
+        case UNKNOWN -> launch(view.term(), true);
         case STRAY_COPY -> port.obstacle().ifPresent(this::leavePort);
         case PASSING -> {}
       }
@@ -383,14 +385,20 @@ public final class Supervisor implements AutoCloseable {
     }
   }
 
-  private void launch(long term, Optional<ForeignListener> listener) throws InterruptedException {
+  private void launch(long term, boolean portIsTaken) throws InterruptedException {
+    Optional<ForeignListener> listener =
+        upstream
+            .address()
+            .filter(_ -> portIsTaken && !webServer.isKnown())
+            .map(ForeignListener::new);
     try {
       ApplicationRun started = ApplicationRun.start(command, term, access, changes::release);
       run = started;
       state = State.STARTING;
       health = Optional.empty();
       unproven = listener;
-      listener.ifPresentOrElse(it -> it.watch(started::pids, changes::release), () -> open(false));
+      listener.ifPresentOrElse(
+          it -> it.watch(started::pids, changes::release), () -> open(portIsTaken));
       meters.running(true);
       log.atInfo()
           .addKeyValue("pid", started.pid())
@@ -406,6 +414,7 @@ public final class Supervisor implements AutoCloseable {
     unproven = Optional.empty();
     displaced = false;
     behindWebServer = throughWebServer;
+    webServer.remember(throughWebServer);
     upstream.become(Upstream.State.OPEN);
     health = command.health().map(config -> new HealthCheck(config, upstream));
     health.ifPresent(HealthCheck::start);
@@ -552,6 +561,7 @@ public final class Supervisor implements AutoCloseable {
   }
 
   private void failed(String how, String remedy) {
+
     Duration delay = policy.failed();
     String text =
         "the application %s (failure %d in a row); %s".formatted(how, policy.failures(), remedy);

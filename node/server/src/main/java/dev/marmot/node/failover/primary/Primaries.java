@@ -22,6 +22,7 @@ import dev.marmot.raft.PeerHandler;
 import dev.marmot.raft.RaftNode;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -50,6 +51,7 @@ public final class Primaries implements WriteAccess, AutoCloseable {
   private final RoleKeeper role;
   private final Handover handover;
   private final WriterSwitch writers;
+  private final NewestPosition newest;
   private final ExecutorService jobs;
   private final AtomicInteger removals = new AtomicInteger();
   private volatile String problem = "";
@@ -69,10 +71,16 @@ public final class Primaries implements WriteAccess, AutoCloseable {
 
     public Map<String, PeerHandler> handlers() {
       Candidate starting = Candidate.newBuilder().setObstacle(Fitness.STARTING).build();
-      return LeaseCalls.handlers(
-          voter,
-          () -> later.isDone() ? later.join().candidate() : starting,
-          order -> later.thenCompose(node -> node.take(order)));
+      Map<String, PeerHandler> handlers =
+          new HashMap<>(
+              LeaseCalls.handlers(
+                  voter,
+                  () -> later.isDone() ? later.join().candidate() : starting,
+                  order -> later.thenCompose(node -> node.take(order))));
+      handlers.putAll(
+          Map.ofEntries(
+              NewestPosition.METHOD.by(_ -> later.thenApply(node -> node.newest.answer()))));
+      return handlers;
     }
   }
 
@@ -85,6 +93,7 @@ public final class Primaries implements WriteAccess, AutoCloseable {
     this.role = new RoleKeeper(node, replica, raft, voter, fence);
     this.handover = new Handover(role, raft);
     this.writers = new WriterSwitch(role, handover, raft);
+    this.newest = new NewestPosition(node.self(), raft, replica);
     this.jobs = JobThread.open(node.self() + "-handover");
   }
 
@@ -378,6 +387,11 @@ public final class Primaries implements WriteAccess, AutoCloseable {
   @Override
   public Receipt begin() {
     return replica.begin()::get;
+  }
+
+  @Override
+  public CompletableFuture<Long> newestPosition() {
+    return newest.ask();
   }
 
   @Override

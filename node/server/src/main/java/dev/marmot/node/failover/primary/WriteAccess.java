@@ -45,6 +45,11 @@ public interface WriteAccess {
     return 0;
   }
 
+  /** Completes with a position that covers every write that any node has confirmed so far. */
+  default CompletableFuture<Long> newestPosition() {
+    return reached(-1);
+  }
+
   /** Completes when this node's file has reached a position. The caller sets the time limit. */
   CompletableFuture<Long> reached(long position);
 

@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -84,7 +85,7 @@ public final class HttpProxy implements AutoCloseable {
   }
 
   public List<String> warnings() {
-    return exchanges.warnings();
+    return Stream.concat(exchanges.warnings().stream(), meters.warning().stream()).toList();
   }
 
   /**
@@ -181,7 +182,9 @@ public final class HttpProxy implements AutoCloseable {
                     .putHeader("Content-Type", "text/plain")
                     .putHeader("Cache-Control", "no-store")
                     .end(
-                        reaches ? "ready\n" : "this node does not reach a primary or a majority\n"))
+                        reaches
+                            ? "ready\n"
+                            : "this node lags, or reaches no primary or majority\n"))
         .onComplete(done -> connections.end(request.connection()));
   }
 

@@ -38,6 +38,10 @@ final class LocalApplication {
   private static final Duration STANDBY_CATCH_UP = Duration.ofMillis(250);
 
   private static final Duration CATCH_UP = Duration.ofSeconds(2);
+
+  /** A busy node must stay in the balancer: the others may be as busy. */
+  private static final Duration PROBED_LAG = Duration.ofSeconds(5);
+
   private static final int CONNECT_MILLIS = 2000;
   private static final int MOST_CONNECTIONS = 1 << 16;
 
@@ -48,6 +52,7 @@ final class LocalApplication {
   private static final int KEEP_ALIVE_SECONDS = 1;
 
   private static final int EVICTION_MILLIS = 250;
+  private static final String BEHIND = "this node may lack the newest writes of other nodes";
   private static final String NOT_LISTENING = "the application does not accept connections";
 
   private final ProxyLoop loop;
@@ -60,6 +65,8 @@ final class LocalApplication {
   private final Set<LocalExchange> inFlight = new LinkedHashSet<>();
   private final Set<LocalExchange> awaited = new HashSet<>();
   private @Nullable Promise<Void> drained;
+  private boolean probing;
+  private boolean keptUp = true;
 
   LocalApplication(
       ProxyLoop loop,
@@ -115,8 +122,40 @@ final class LocalApplication {
         .orElse(exchange);
   }
 
-  /** Completes when the file holds what the client has written before. */
-  Future<Long> catchUp(long position) {
+  /**
+   * Completes when the file holds what the client has written before.
+   *
+   * @param newest whether it must hold the confirmed writes of all other clients too, as a
+   *     primary's does
+   */
+  Future<Long> catchUp(long position, boolean newest) {
+    return newest && access.view().role() == WriterRole.WRITER
+        ? awaitNewest(config.bounds().hold()).compose(_ -> catchUp(position))
+        : catchUp(position);
+  }
+
+  private Future<Void> awaitNewest(Duration limit) {
+    return loop.adopt(access.newestPosition())
+        .compose(position -> positions.await(position, limit))
+        .recover(failure -> Future.failedFuture(ProxyFault.retryable(BEHIND, failure)));
+  }
+
+  /** Whether the file has lately got other nodes' writes in time. Each call tests that again. */
+  boolean keepsUp() {
+    if (config.routing().forwardAll() && !probing) {
+      probing = true;
+      var unused =
+          awaitNewest(PROBED_LAG)
+              .onComplete(
+                  done -> {
+                    probing = false;
+                    keptUp = done.succeeded();
+                  });
+    }
+    return keptUp;
+  }
+
+  private Future<Long> catchUp(long position) {
     if (position == 0) {
       return Future.succeededFuture(0L);
     }
@@ -178,6 +217,13 @@ final class LocalApplication {
   boolean isHandingOver() {
     return upstream.state() == Upstream.State.STOPPING
         && access.view().role() == WriterRole.PRIMARY;
+  }
+
+  /** The application has answered with a server error. */
+  void failed() {
+    if (access.view().role() == WriterRole.STANDBY) {
+      meters.failedOnStandby();
+    }
   }
 
   /** The application has sent a part of a response. */

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 /** An exchange with this node's application. No byte of the response leaves it unconfirmed. */
 final class LocalExchange implements Exchange {
   private static final int FIRST_FINAL_STATUS = 200;
+  private static final int FIRST_SERVER_ERROR = 500;
   private static final Duration LONG_UPLOAD = Duration.ofSeconds(1);
 
   private final LocalApplication application;
@@ -71,7 +72,7 @@ final class LocalExchange implements Exchange {
     return abort.guard(
         () ->
             application
-                .catchUp(first.getRequest().getPosition())
+                .catchUp(first.getRequest().getPosition(), needsWriter)
                 .compose(
                     position -> {
                       reached = position;
@@ -121,6 +122,9 @@ final class LocalExchange implements Exchange {
   private void receive(HttpClientResponse response, boolean websocket) {
     application.answered();
     int status = response.statusCode();
+    if (status >= FIRST_SERVER_ERROR) {
+      application.failed();
+    }
     upgraded = websocket && status == HeaderFields.SWITCHING_PROTOCOLS;
     response
         .handler(

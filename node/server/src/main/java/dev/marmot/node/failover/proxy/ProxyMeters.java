@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -26,6 +27,7 @@ public final class ProxyMeters {
   private static final Logger log = LoggerFactory.getLogger(ProxyMeters.class);
   private static final long WARN_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long SHOWN_NANOS = TimeUnit.MINUTES.toNanos(10);
   private static final int MAX_WAITS = 2_048;
 
   private final Map<String, Counter> requests = new HashMap<>();
@@ -36,6 +38,9 @@ public final class ProxyMeters {
   private final AtomicLong failed = new AtomicLong();
   private final Deque<Wait> waits = new ArrayDeque<>();
   private long warnedNanos = System.nanoTime() - WARN_NANOS;
+
+  private long standbyErrors;
+  private long standbyErrorNanos;
 
   private record Wait(long endNanos, long nanos) {}
 
@@ -84,6 +89,20 @@ public final class ProxyMeters {
         .setHeld(held.get())
         .setFailed(failed.get())
         .build();
+  }
+
+  synchronized void failedOnStandby() {
+    standbyErrors = warning().isPresent() ? standbyErrors + 1 : 1;
+    standbyErrorNanos = System.nanoTime();
+  }
+
+  /** Thread-safe. */
+  synchronized Optional<String> warning() {
+    return standbyErrors == 0 || System.nanoTime() - standbyErrorNanos > SHOWN_NANOS
+        ? Optional.empty()
+        : Optional.of(
+            "the application on this standby answers reads with server errors (%d lately), as it does if it writes on GET; remove `--proxy-forward writes`, or list those paths in --proxy-write-paths"
+                .formatted(standbyErrors));
   }
 
   synchronized void confirmed(long nanos) {

@@ -87,7 +87,8 @@ final class Router {
       return Future.succeededFuture(
           !stopping
               && application.isWriter()
-              && (view.role() == WriterRole.PRIMARY || access.reachesMajority()));
+              && (view.role() == WriterRole.PRIMARY
+                  || (access.reachesMajority() && application.keepsUp())));
     }
     return view.primary().map(forwarder::isWriter).orElseGet(() -> Future.succeededFuture(false));
   }

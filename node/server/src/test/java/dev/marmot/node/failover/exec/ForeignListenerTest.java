@@ -77,6 +77,21 @@ final class ForeignListenerTest {
     assertThat(supervisor.obstacle()).isEmpty();
   }
 
+  @Test
+  void webServerThatIsKnown_needsNoProofAfterARestart() throws IOException {
+    Path backend = folder.resolve("running");
+    webServer(() -> Files.exists(backend) ? 200 : 502);
+    String busyWorker = "touch '" + backend + "'; while :; do :; done";
+    Supervisor first = supervise(busyWorker);
+    until(() -> opened);
+    first.close();
+    opened = false;
+
+    Supervisor second = supervise(busyWorker); // it neither idles nor listens, so no verdict comes
+    until(() -> opened);
+    assertThat(second.isBehindWebServer()).isTrue();
+  }
+
   @ParameterizedTest
   @CsvSource({
     "'', '', exited with code 1 while another program listens",

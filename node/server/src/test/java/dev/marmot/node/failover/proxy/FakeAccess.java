@@ -24,6 +24,7 @@ final class FakeAccess implements WriteAccess {
   final BlockingQueue<CompletableFuture<Long>> confirmations = new LinkedBlockingQueue<>();
   final BlockingQueue<CompletableFuture<Long>> positionWaits = new LinkedBlockingQueue<>();
   volatile boolean reachesMajority = true;
+  volatile CompletableFuture<Long> newest = CompletableFuture.completedFuture(POSITION);
   volatile boolean confirmsAtOnce = true;
   volatile LongSupplier progress = () -> 0;
   private volatile View view = new View(WriterRole.WRITER, Optional.empty(), 0, true, true);
@@ -73,6 +74,11 @@ final class FakeAccess implements WriteAccess {
   public Receipt begin() {
     return () ->
         confirmsAtOnce ? CompletableFuture.completedFuture(POSITION) : pending(confirmations);
+  }
+
+  @Override
+  public CompletableFuture<Long> newestPosition() {
+    return newest.copy();
   }
 
   @Override

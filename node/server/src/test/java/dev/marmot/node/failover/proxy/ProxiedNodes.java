@@ -139,14 +139,12 @@ final class ProxiedNodes implements AutoCloseable {
 
   /** A primary, and if requests are to be forwarded, a standby that forwards them all. */
   Route route(boolean forwarded, Map<String, String> options) throws IOException {
-    Map<String, String> all = new HashMap<>(options);
-    all.putIfAbsent("proxy-forward", "all");
-    Proxied primary = add(all);
+    Proxied primary = add(options);
     primary.access.become(WriterRole.PRIMARY, 1, true);
     if (!forwarded) {
       return new Route(primary, primary);
     }
-    Proxied standby = add(all);
+    Proxied standby = add(options);
     standby.access.become(WriterRole.STANDBY, 1, false);
     return new Route(standby, primary);
   }

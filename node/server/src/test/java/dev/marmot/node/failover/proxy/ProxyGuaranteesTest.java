@@ -330,6 +330,56 @@ class ProxyGuaranteesTest {
   }
 
   @Test
+  void laggingWriter_servesNoOldRows_evenWithoutACookie() throws Exception {
+    Proxied node = nodes.add(Map.of());
+    node.access.newest = CompletableFuture.completedFuture(8L);
+    HttpSocket client = node.request(GET);
+    CompletableFuture<Long> wait = node.access.positionWaits.take();
+    assertThat(node.isLeftAlone()).isTrue();
+    wait.complete(8L);
+    node.answer(OK);
+    assertThat(client.message()).endsWith("ok");
+  }
+
+  @Test
+  void writerThatIsCutOff_refusesReads_unlessTheyMayLag() throws Exception {
+    Proxied strict = nodes.add(Map.of("proxy-hold", "200ms"));
+    Proxied lenient = nodes.add(WRITES);
+    strict.access.newest = CompletableFuture.failedFuture(new IllegalStateException("no leader"));
+    lenient.access.newest = strict.access.newest;
+    assertThat(strict.request(GET).message()).contains("503", "Marmot-Outcome: not-sent");
+    assertThat(strict.isLeftAlone()).isTrue();
+    HttpSocket client = lenient.request(GET);
+    lenient.answer(OK);
+    assertThat(client.message()).endsWith("ok");
+
+    HttpSocket balancer = strict.request("");
+    String probe = GET.replace("GET /", "GET /.marmot/ready");
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> balancer.send(probe).message().contains("503"));
+    strict.access.newest = CompletableFuture.completedFuture(FakeAccess.POSITION);
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> balancer.send(probe).message().contains("200 OK"));
+  }
+
+  @Test
+  void readsThatFailOnAStandby_areAWarning() throws Exception {
+    Route route = nodes.route(true, WRITES);
+    String failure = OK.replace("200 OK", "500 Oops");
+    HttpSocket client = route.entry().request(POST);
+    route.primary().answer(failure);
+    assertThat(client.message()).contains("500 Oops");
+    assertThat(route.entry().proxy.warnings()).isEmpty();
+    assertThat(route.primary().proxy.warnings()).isEmpty();
+    client.send(GET);
+    route.entry().answer(failure);
+    assertThat(client.message()).contains("500 Oops");
+    assertThat(route.entry().proxy.warnings()).singleElement().asString().contains("writes on GET");
+  }
+
+  @Test
   void laggingStandby_leavesTheReadToThePrimary() throws Exception {
     Route route = nodes.route(true, WRITES);
     HttpSocket client = route.entry().request(AHEAD);
