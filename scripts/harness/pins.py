@@ -5,6 +5,7 @@ LINTERS = ("pylint==4.2.3", "mypy==2.5.0")
 DJANGO = ("Django==6.1.4",)
 GUNICORN = ("gunicorn==27.0.1", *DJANGO)
 ALEMBIC = ("alembic==1.21.0", "SQLAlchemy==2.1.11")
+FLASKBB = ("flaskbb==3.0.1", "gunicorn==27.0.1")
 WAGTAIL = ("wagtail==8.1.1", *DJANGO)
 # A revision of Airflow 2.9.2 copies dag_run by column position, which fails on a plain file with rows this old.
 AIRFLOW = ("apache-airflow==2.9.1", "apache-airflow-providers-fab==1.0.4", "alembic==1.13.1", "SQLAlchemy==1.4.52")

@@ -20,6 +20,7 @@ class Blog(ABC):
     USERS: str  # a query for name and id
     POSTS: str  # title, id, text and views
     COMMENTS: str  # text, id and the post's id
+    NEVER_FAILS = False  # on a plain file, so that only a failover excuses a failed request
 
     def __init__(self, site: Site) -> None:
         self.site = site
@@ -35,7 +36,7 @@ class Blog(ABC):
 
     @abstractmethod
     def migrate(self) -> None:
-        """Adds a column to the posts."""
+        """Changes the schema."""
 
     @abstractmethod
     def sign_up(self, browser: Browser, name: str) -> Any:

@@ -14,27 +14,35 @@ from ..migrating.single_writer import print_problems
 from .application import Blog
 from .churn import churn
 from .django_blog import DjangoBlog
+from .flask_forum import FlaskForum
 from .pocketbase_blog import PocketBaseBlog
 from .servers import Site
-from .visitors import Visitor, differences
+from .visitors import Visitor, differences, unexcused
 
 SCENARIOS: dict[str, type[Blog]] = {
     "django-round-robin": DjangoBlog, "django-sticky": DjangoBlog, "pocketbase-round-robin": PocketBaseBlog,
-    "pocketbase-sticky": PocketBaseBlog, "cache": DjangoBlog}
+    "pocketbase-sticky": PocketBaseBlog, "flaskbb-all": FlaskForum, "flaskbb-primary": FlaskForum, "cache": DjangoBlog}
 
 
-def _disturb(blog: Blog, seconds: float) -> None:
-    site = blog.site
+def _disturb(blog: Blog, seconds: float) -> list[tuple[float, float]]:
+    """Returns when each fault began, and when the balancer had all servers again."""
+    site, faults = blog.site, []
 
     def partition() -> None:
         with site.partitioned():
             time.sleep(seconds)
 
-    for event in (blog.migrate, lambda: site.restart(seconds / 3), lambda: site.kill(seconds / 3), partition):
+    time.sleep(seconds)
+    blog.migrate()
+    site.await_balanced()
+    for event in (lambda: site.restart(seconds / 3), lambda: site.kill(seconds / 3), partition):
         time.sleep(seconds)
+        begun = time.monotonic()
         event()
         site.await_balanced()
+        faults.append((begun, time.monotonic()))
     time.sleep(seconds)
+    return faults
 
 
 def _visit(blog: Blog, options: argparse.Namespace) -> tuple[str, list[str]]:
@@ -43,7 +51,7 @@ def _visit(blog: Blog, options: argparse.Namespace) -> tuple[str, list[str]]:
     with ThreadPoolExecutor(len(visitors)) as pool:
         browsing = [pool.submit(visitor.browse, stop) for visitor in visitors]
         try:
-            _disturb(blog, options.seconds)
+            faults = _disturb(blog, options.seconds)
         finally:
             stop.set()
         for one in browsing:
@@ -51,6 +59,7 @@ def _visit(blog: Blog, options: argparse.Namespace) -> tuple[str, list[str]]:
     blog.site.settle()
     outcomes = sum((visitor.outcomes for visitor in visitors), Counter[str]())
     problems = differences([visitor.ledger for visitor in visitors], blog, blog.site.nodes[0])
+    problems += unexcused(visitors, faults) if blog.NEVER_FAILS else []
     problems += [f"{server.name} has served nothing" for server in blog.site.nodes
                  if not outcomes[f"by n{server.number}"]]
     conflicts = Counter(f"{entry['table']} {entry['reason']}" for entry in blog.site.nodes[0].conflicts())
@@ -62,7 +71,7 @@ def check(name: str, home: Path, options: argparse.Namespace) -> bool:
     """Runs one scenario and prints its result; whether it passed."""
     begun = time.monotonic()
     try:
-        with Site(home, sticky=name.endswith("sticky")) as site:
+        with Site(home, name.endswith("sticky"), "primary" if name.endswith("primary") else "all") as site:
             blog = SCENARIOS[name](site)
             blog.deploy()
             site.settle()
@@ -83,7 +92,7 @@ def check(name: str, home: Path, options: argparse.Namespace) -> bool:
 def main() -> None:
     """scripts/check websites."""
     parser = command.parser("check websites", """\
-Deploys a blog on three servers as its guide says, behind HAProxy. Visitors use it through a migration, a restart,
+Deploys a website on three servers as its guide or `init` says, behind HAProxy. Visitors use it through a migration, a restart,
 a kill and a partition. The files must then match a ledger of the acknowledged requests, and status must not warn.
 The scenario `cache` churns Django's database cache instead; memory and disk must stay level.
 

@@ -1,6 +1,7 @@
 """Three servers that `marmot init` and `marmot join` set up, and HAProxy in front of them."""
 import contextlib
 import json
+import re
 import shlex
 import time
 import urllib.request
@@ -55,8 +56,8 @@ class Server(CabledNode):
 class Site(Cluster):
     """A context in which the servers exist. `sticky`: each visitor stays on one server while that is up."""
 
-    def __init__(self, home: Path, sticky: bool) -> None:
-        self.home, self.sticky = home, sticky
+    def __init__(self, home: Path, sticky: bool, writers: str) -> None:
+        self.home, self.sticky, self.writers = home, sticky, writers
         self.parts = contextlib.ExitStack()
         super().__init__([self.parts.enter_context(Server(number, home / f"n{number}")) for number in (1, 2, 3)])
 
@@ -67,7 +68,8 @@ class Site(Cluster):
         """The first server has the database. `commands` are the applications, and `options` those of `init`."""
         first, *others = self.nodes
         applications = [["--exec", shlex.join(words), "--exec-wait"] for words in commands]
-        first.setup = ["init", first.db, "--writers", "all", "--advertise", first.address, *applications[0], *options]
+        first.setup = ["init", first.db, "--writers", self.writers, "--advertise", first.address, *applications[0],
+                       *options]
         first.start()
         self.await_ready(first)
         wait(lambda: "marmot join" in first.said(), "the command that joins")
@@ -81,15 +83,28 @@ class Site(Cluster):
 
     def balance(self, port: int, probe: str) -> None:
         """Starts HAProxy for this port of the servers."""
+        self._start_balancer([
+            "option redispatch", "balance roundrobin", f"option httpchk GET {probe}",
+            "cookie server insert indirect" if self.sticky else "",
+            *(f"server n{it.number} {it.host}:{port} cookie n{it.number} check inter 1s fall 2 rise 1"
+              for it in self.nodes)])
+
+    def follow_init(self) -> None:
+        """Adds the rules and starts the balancer as `init` has said."""
+        first = self.nodes[0]
+        for line in re.findall(r"(?m)run: marmot (policy add .*)$", first.said()):
+            first.tell(*shlex.split(line))
+        *lines, server = re.findall(r"(?m)^  ((?:balance|option|server) .*)$", first.said())
+        self._start_balancer(lines + [server.replace("n1", f"n{it.number}").replace(first.host, it.host)
+                                      for it in self.nodes])
+
+    def _start_balancer(self, lines: list[str]) -> None:
         config = self.home / "haproxy.cfg"
         config.write_text("\n".join([
-            "defaults", "mode http", "option redispatch",
+            "defaults", "mode http",
             *(f"timeout {what}" for what in ("connect 1s", "client 90s", "server 90s")),
             "frontend statistics", f"bind 127.0.0.1:{STATISTICS}", "stats uri /",
-            "listen site", f"bind 127.0.0.1:{BALANCER}", "balance roundrobin", f"option httpchk GET {probe}",
-            "http-response set-header Served-By %s", "cookie server insert indirect" if self.sticky else "",
-            *(f"server n{it.number} {it.host}:{port} cookie n{it.number} check inter 1s fall 2 rise 1"
-              for it in self.nodes), ""]))
+            "listen site", f"bind 127.0.0.1:{BALANCER}", "http-response set-header Served-By %s", *lines, ""]))
         self.parts.enter_context(Service(str(self.home), "haproxy", ["haproxy", "-db", "-f", str(config)], BALANCER))
         self.await_balanced()
 
@@ -106,23 +121,29 @@ class Site(Cluster):
         if problems := single_writer.settle(self.nodes, SETTLE_LIMIT):
             raise RuntimeError(problems[0])
 
+    def primary(self) -> Server | None:
+        """Each fault hits it, if there is one."""
+        return next((it for it in self.nodes if it.status().get("role") == "PRIMARY"), None)
+
     def restart(self, seconds: float) -> None:
         """Stops the first server in order."""
-        self.nodes[0].stop()
+        server = self.primary() or self.nodes[0]
+        server.stop()
         time.sleep(seconds)
-        self.nodes[0].start()
+        server.start()
 
     def kill(self, seconds: float) -> None:
         """Kills Marmot on the second server, whose watchdog then kills the application."""
-        self.nodes[1].kill()
+        server = self.primary() or self.nodes[1]
+        server.kill()
         time.sleep(seconds)
-        self.nodes[1].start()
+        server.start()
 
     @contextlib.contextmanager
     def partitioned(self) -> Iterator[None]:
         """Packets between the third server and the others get lost, while the balancer reaches all."""
-        *others, last = self.nodes
-        pairs = [pair for other in others for pair in ((other, last), (last, other))]
+        last = self.primary() or self.nodes[2]
+        pairs = [pair for other in self.nodes if other is not last for pair in ((other, last), (last, other))]
         for one, other in pairs:
             ip("-n", one.space, "neigh", "replace", other.host, "lladdr", NOBODY, "dev", "eth0")
         try:

@@ -1,6 +1,7 @@
 """Visitors of a blog, and the ledger of what they were told."""
 import random
 import threading
+import time
 from collections import Counter
 from dataclasses import dataclass, field
 from typing import Any
@@ -34,6 +35,15 @@ class Ledger:
     problems: list[str] = field(default_factory=list)
 
 
+@dataclass
+class Failure:
+    """A request that has failed between two times of the monotonic clock, for the post with this title or none."""
+    begun: float
+    ended: float
+    title: str
+    text: str
+
+
 class Visitor:
     """Changes only its own posts, and views and comments on all. Confined to one thread until that ends."""
 
@@ -42,6 +52,7 @@ class Visitor:
         self.browser = Browser()
         self.ledger = Ledger()
         self.outcomes: Counter[str] = Counter()
+        self.failures: list[Failure] = []
 
     def browse(self, stop: threading.Event) -> None:
         """Every second request follows at once, as after a redirect."""
@@ -50,6 +61,7 @@ class Visitor:
         while not stop.wait(self.random.choice([0, self.random.expovariate(0.5 / PAUSE)])):
             action, = self.random.choices(list(ACTIONS), list(ACTIONS.values()))
             token = f"v{self.number}x{self.outcomes.total()}"
+            begun, title = time.monotonic(), ""
             try:
                 if action == "sign_up" or not logged_in:
                     logged_in = False
@@ -60,14 +72,14 @@ class Visitor:
                 elif action == "front" or not front:
                     front = self.blog.newest(self.browser)
                 else:
-                    self._visit(action, token, *self.random.choice(front))
+                    key, title = self.random.choice(front)
+                    self._visit(action, token, key, title)
                 self.outcomes["acknowledged"] += 1
                 self.outcomes[f"by {self.browser.server}"] += 1
-            except Refused as e:
-                self.outcomes[f"refused with {e.status}"] += 1
-                logged_in &= e.status != 401
-            except Unknown:
-                self.outcomes["unknown"] += 1
+            except (Refused, Unknown) as e:
+                self.outcomes[f"refused with {e.status}" if isinstance(e, Refused) else "unknown"] += 1
+                logged_in &= not isinstance(e, Refused) or e.status != 401
+                self.failures.append(Failure(begun, time.monotonic(), title, f"{action}: {e}"))
 
     def _change(self, action: str, token: str) -> None:
         own = [post for post in self.ledger.posts.values() if not post.perhaps_erased][-3:]
@@ -98,6 +110,13 @@ class Visitor:
             self.ledger.unknown_views[title] += 1
             raise
         self.ledger.views[title] += 1
+
+
+def unexcused(visitors: list[Visitor], faults: list[tuple[float, float]]) -> list[str]:
+    """The failures that have met neither a fault, which lasts between two times, nor a deleted post."""
+    erased = {title for visitor in visitors for title, post in visitor.ledger.posts.items() if post.perhaps_erased}
+    return [failure.text for visitor in visitors for failure in visitor.failures if failure.title not in erased
+            and not any(failure.begun < end and start < failure.ended for start, end in faults)]
 
 
 def differences(ledgers: list[Ledger], blog: Blog, server: Server) -> list[str]:

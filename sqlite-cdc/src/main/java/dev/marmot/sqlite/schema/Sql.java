@@ -14,12 +14,19 @@ public final class Sql {
   public static final String OWN_PREFIX = "__marmot_";
 
   /**
-   * With the indexes on them, the table of a backup, the triggers that refuse writes, and the empty
-   * table of key runs that an upgraded file still has.
+   * With the indexes on them, the table of a backup, the triggers that refuse writes, and the
+   * tables of key runs and oversized rows in files and backups of earlier formats.
    */
   private static final Set<String> OWN_TABLES =
       Stream.concat(
-              Stream.of("backup", "conflict_place", "moved_place", "standby", "merge", "sequence")
+              Stream.of(
+                      "backup",
+                      "conflict_place",
+                      "moved_place",
+                      "standby",
+                      "merge",
+                      "sequence",
+                      "held_back")
                   .map(OWN_PREFIX::concat),
               Stream.of(OwnTable.values()).map(OwnTable::sqlName))
           .collect(Collectors.toUnmodifiableSet());

@@ -96,10 +96,9 @@ public final class FileUpgrade {
   private static void sendOversizedRows(Connection connection) throws SQLException {
     String table = Leftovers.OVERSIZED;
     if (Statements.number(connection, "SELECT 1 FROM main.sqlite_schema WHERE name='" + table + "'")
-            != 0
-        && Statements.number(connection, "SELECT count(*) FROM main." + table) > 0) {
+        != 0) {
       ChangeLog.logAgain(connection, "SELECT seq FROM main." + table);
-      Statements.execute(connection, "DELETE FROM main." + table);
+      Statements.execute(connection, "DROP TABLE main." + table);
     }
   }
 }

@@ -1,13 +1,13 @@
 package dev.marmot.sqlite.capture.patch;
 
 import dev.marmot.sqlite.RowImage;
+import dev.marmot.sqlite.file.bookkeeping.StoredReferences;
 import dev.marmot.sqlite.file.codec.ChangeSetCodec;
 import dev.marmot.sqlite.file.db.DatabaseFile;
 import dev.marmot.sqlite.file.db.PrivateFiles;
 import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.db.Statements;
 import dev.marmot.sqlite.file.db.Waiting;
-import dev.marmot.sqlite.file.values.StoredReferences;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,13 +1,13 @@
 package dev.marmot.sqlite.file.bookkeeping;
 
 import dev.marmot.sqlite.MergeRule;
+import dev.marmot.sqlite.file.db.LargeValues;
+import dev.marmot.sqlite.file.db.ValueBytes;
+import dev.marmot.sqlite.file.db.ValueFiles;
 import dev.marmot.sqlite.file.keys.KeyOwner;
 import dev.marmot.sqlite.file.settings.ClusterSettings;
 import dev.marmot.sqlite.file.settings.SharedOptions;
 import dev.marmot.sqlite.file.triggers.Hooks;
-import dev.marmot.sqlite.file.values.LargeValues;
-import dev.marmot.sqlite.file.values.ValueBytes;
-import dev.marmot.sqlite.file.values.ValueFiles;
 import dev.marmot.sqlite.schema.SchemaReader;
 import dev.marmot.sqlite.schema.TablePatterns;
 import java.nio.file.Path;

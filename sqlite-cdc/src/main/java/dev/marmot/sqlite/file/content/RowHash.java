@@ -6,7 +6,7 @@ import com.dynatrace.hash4j.hashing.Hasher128;
 import com.dynatrace.hash4j.hashing.Hashing;
 import dev.marmot.sqlite.LargeValue;
 import dev.marmot.sqlite.SqliteValue;
-import dev.marmot.sqlite.file.values.ValueBytes;
+import dev.marmot.sqlite.file.db.ValueBytes;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.io.ByteArrayOutputStream;

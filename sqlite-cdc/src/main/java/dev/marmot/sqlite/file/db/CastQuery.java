@@ -2,8 +2,6 @@ package dev.marmot.sqlite.file.db;
 
 import dev.marmot.sqlite.LargeValue;
 import dev.marmot.sqlite.SqliteValue;
-import dev.marmot.sqlite.file.values.AssembledValue;
-import dev.marmot.sqlite.file.values.ValueBytes;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Iterator;

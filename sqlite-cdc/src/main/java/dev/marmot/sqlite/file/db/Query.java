@@ -2,7 +2,6 @@ package dev.marmot.sqlite.file.db;
 
 import dev.marmot.sqlite.LargeValue;
 import dev.marmot.sqlite.SqliteValue;
-import dev.marmot.sqlite.file.values.AssembledValue;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;

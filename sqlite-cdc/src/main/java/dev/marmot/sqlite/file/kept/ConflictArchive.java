@@ -2,12 +2,12 @@ package dev.marmot.sqlite.file.kept;
 
 import dev.marmot.sqlite.ConflictHead;
 import dev.marmot.sqlite.LoggedConflict;
+import dev.marmot.sqlite.file.bookkeeping.StoredReferences;
 import dev.marmot.sqlite.file.db.OwnTable;
 import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.db.Statements;
+import dev.marmot.sqlite.file.db.ValueFiles;
 import dev.marmot.sqlite.file.db.Waiting;
-import dev.marmot.sqlite.file.values.StoredReferences;
-import dev.marmot.sqlite.file.values.ValueFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

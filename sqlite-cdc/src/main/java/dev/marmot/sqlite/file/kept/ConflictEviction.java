@@ -1,9 +1,9 @@
 package dev.marmot.sqlite.file.kept;
 
 import dev.marmot.sqlite.ConflictHead;
+import dev.marmot.sqlite.file.bookkeeping.StoredReferences;
 import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.db.Statements;
-import dev.marmot.sqlite.file.values.StoredReferences;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;

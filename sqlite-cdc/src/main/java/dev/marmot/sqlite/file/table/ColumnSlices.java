@@ -2,8 +2,8 @@ package dev.marmot.sqlite.file.table;
 
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.file.db.CastQuery;
+import dev.marmot.sqlite.file.db.Slices;
 import dev.marmot.sqlite.file.db.SqlConsumer;
-import dev.marmot.sqlite.file.values.Slices;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.Connection;

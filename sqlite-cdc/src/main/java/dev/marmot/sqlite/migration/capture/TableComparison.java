@@ -1,11 +1,11 @@
 package dev.marmot.sqlite.migration.capture;
 
 import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.file.db.LargeValues;
 import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.db.Statements;
 import dev.marmot.sqlite.file.table.RowReader;
 import dev.marmot.sqlite.file.table.RowReader.StoredRow;
-import dev.marmot.sqlite.file.values.LargeValues;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.Connection;

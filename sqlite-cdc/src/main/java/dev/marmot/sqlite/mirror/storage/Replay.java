@@ -14,7 +14,7 @@ import dev.marmot.sqlite.file.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.file.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.file.db.SqliteReplicationException;
 import dev.marmot.sqlite.file.db.Statements;
-import dev.marmot.sqlite.file.values.ValueFiles;
+import dev.marmot.sqlite.file.db.ValueFiles;
 import dev.marmot.sqlite.schema.TablePatterns;
 import java.nio.file.Path;
 import java.sql.Connection;

@@ -3,9 +3,9 @@ package dev.marmot.sqlite.capture.patch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.file.db.LargeValues;
 import dev.marmot.sqlite.file.table.RowReader;
 import dev.marmot.sqlite.file.table.RowReader.StoredRow;
-import dev.marmot.sqlite.file.values.LargeValues;
 import dev.marmot.sqlite.schema.SchemaReader;
 import java.sql.Connection;
 import java.sql.DriverManager;

@@ -313,11 +313,9 @@ class DoctorTest {
       writing.execute("INSERT INTO t VALUES('big', zeroblob(70<<20))");
 
       Report report = examine(file);
-      String large =
-          "table t: 1 rows have values of more than 8388608 bytes: changes of them are not sent";
+
       assertThat(whats(report, Level.WARNING))
-          .hasSize(2)
-          .contains(large)
+          .hasSize(1)
           .anyMatch(
               w ->
                   w.matches(
@@ -327,7 +325,7 @@ class DoctorTest {
       reading.execute("COMMIT");
       writing.execute("INSERT INTO t VALUES('small', 1)");
       report = examine(file);
-      assertThat(whats(report, Level.WARNING)).containsExactly(large);
+      assertThat(whats(report, Level.WARNING)).isEmpty();
       assertThat(whats(report, Level.NOTE))
           .anyMatch(w -> w.matches("file: its WAL takes \\d+ MiB of the disk, nearly all .*"));
       assertThat(report.facts()).containsEntry("wal_pages_waiting", "0");

@@ -10,7 +10,7 @@ import dev.marmot.sqlite.apply.snapshot.StagedReplica;
 import dev.marmot.sqlite.file.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.file.codec.Slicer;
 import dev.marmot.sqlite.file.content.TableScan;
-import dev.marmot.sqlite.file.values.ValueFiles;
+import dev.marmot.sqlite.file.db.ValueFiles;
 import dev.marmot.sqlite.schema.SchemaReader;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.SQLException;

@@ -1,8 +1,8 @@
 package dev.marmot.sqlite.machine.store;
 
+import dev.marmot.sqlite.file.db.LargeValues;
 import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.table.RowReader;
-import dev.marmot.sqlite.file.values.LargeValues;
 import dev.marmot.sqlite.schema.SchemaReader;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.lang.management.ManagementFactory;

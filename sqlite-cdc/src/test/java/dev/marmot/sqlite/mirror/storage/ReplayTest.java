@@ -54,10 +54,15 @@ class ReplayTest {
   }
 
   @Test
-  void rowTooLargeToPutBack_stopsTheRestore() {
+  void largeRow_isPutBackWhole() throws SQLException {
     bytesOfRow2 = StoreOptions.DEFAULT_MAX_ROW_BYTES + 1;
 
-    assertThatThrownBy(() -> replay("1=20 1=10")).hasMessageContaining("too large to keep");
+    assertThat(replay("1=20 1=10")).isEqualTo("1=10 2=20 3=30");
+    try (Connection restored =
+        DriverManager.getConnection("jdbc:sqlite:" + directory.resolve("app.db"))) {
+      assertThat(Statements.number(restored, "SELECT length(body) FROM item WHERE k=2"))
+          .isEqualTo(bytesOfRow2);
+    }
   }
 
   /** Each change is a piece of position 1. */

@@ -12,7 +12,7 @@ import dev.marmot.sqlite.ProtocolRules;
 import dev.marmot.sqlite.ProtocolRules.Rule;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
-import dev.marmot.sqlite.file.values.ValueFiles;
+import dev.marmot.sqlite.file.db.ValueFiles;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

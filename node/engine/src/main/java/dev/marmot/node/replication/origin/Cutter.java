@@ -16,7 +16,7 @@ import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.file.codec.ChangeSetCodec;
 import dev.marmot.sqlite.file.codec.Slicer;
-import dev.marmot.sqlite.file.values.ValueBytes;
+import dev.marmot.sqlite.file.db.ValueBytes;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

@@ -5,7 +5,7 @@ import dev.marmot.proto.v1.Chunk;
 import dev.marmot.proto.v1.Record;
 import dev.marmot.sqlite.ChangeSetId;
 import dev.marmot.sqlite.LargeValue;
-import dev.marmot.sqlite.file.values.ValueBytes;
+import dev.marmot.sqlite.file.db.ValueBytes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;

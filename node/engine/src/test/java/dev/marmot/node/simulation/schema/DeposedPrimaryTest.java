@@ -11,7 +11,7 @@ import dev.marmot.sqlite.ProtocolRules.Rule;
 import dev.marmot.sqlite.apply.snapshot.StagedReplica;
 import dev.marmot.sqlite.file.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.file.codec.Slicer;
-import dev.marmot.sqlite.file.values.ValueBytes;
+import dev.marmot.sqlite.file.db.ValueBytes;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -336,7 +336,6 @@ final class DeposedPrimaryTest {
   void largeRow_isLogged_alsoAfterARestartOfTheClosedFile() throws Exception {
     start(false, Set.of());
     write(1, "INSERT INTO users(name) VALUES(hex(zeroblob(5000000)))");
-    work(1, 2);
     elect(2, false);
     node(1).store().refuseWrites(Optional.of("it's a standby"));
     node(1).kill();

@@ -16,7 +16,7 @@ import dev.marmot.sqlite.apply.snapshot.StagedReplica;
 import dev.marmot.sqlite.capture.patch.MergePolicy;
 import dev.marmot.sqlite.file.bookkeeping.SchemaPace;
 import dev.marmot.sqlite.file.bookkeeping.StoreOptions;
-import dev.marmot.sqlite.file.values.ValueFiles;
+import dev.marmot.sqlite.file.db.ValueFiles;
 import dev.marmot.sqlite.machine.store.SqliteReplicaStore;
 import dev.marmot.sqlite.mirror.storage.Mirror;
 import dev.marmot.sqlite.mirror.storage.MirrorReader;

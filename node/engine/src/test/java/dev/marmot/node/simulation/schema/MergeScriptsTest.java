@@ -88,6 +88,7 @@ final class MergeScriptsTest {
     read("/migration-rules.txt", scripts);
     read("/excluded-rules.txt", scripts);
     read("/value-rules.txt", scripts);
+    read("/advice-rules.txt", scripts);
     return scripts;
   }
 
@@ -280,6 +281,12 @@ final class MergeScriptsTest {
       case "leads" -> cluster.makePrimary(node.id);
       case "keeps" -> node.applier().fencing().waive(node.store(), Long.MAX_VALUE);
       case "warns" -> assertThat(node.store().warnings()).anyMatch(it -> it.startsWith(words[2]));
+      case "advises" ->
+          assertThat(
+                  node.store().policy().hints(0).stream()
+                      .map(it -> it.split("'", -1)[1])
+                      .collect(Collectors.joining("; ")))
+              .isEqualTo(words[2].substring("=>".length()).strip());
       case "stops" -> {
         node.kill();
         if (losesMirror) {

@@ -8,7 +8,7 @@ import dev.marmot.proto.v1.NodeIdentity;
 import dev.marmot.raft.file.DurableFile;
 import dev.marmot.sqlite.FileFaults;
 import dev.marmot.sqlite.file.db.PrivateFiles;
-import dev.marmot.sqlite.file.values.ValueFiles;
+import dev.marmot.sqlite.file.db.ValueFiles;
 import dev.marmot.sqlite.machine.store.Placeholder;
 import java.io.Closeable;
 import java.io.File;

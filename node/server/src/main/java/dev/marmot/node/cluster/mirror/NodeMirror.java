@@ -9,7 +9,7 @@ import dev.marmot.node.replication.mirror.MirrorFiles;
 import dev.marmot.node.replication.mirror.MirrorKeeper;
 import dev.marmot.node.replication.mirror.MirrorUses;
 import dev.marmot.node.replication.mirror.MirrorView;
-import dev.marmot.node.replication.retention.ValueSweep;
+import dev.marmot.node.replication.mirror.ValueSweep;
 import dev.marmot.proto.v1.Fence;
 import dev.marmot.raft.JobThread;
 import dev.marmot.raft.LogId;

@@ -52,6 +52,7 @@ public final class NodeHealth implements AutoCloseable {
   private final long startedNanos = System.nanoTime();
   private final ConcurrentLinkedDeque<String> warnings = new ConcurrentLinkedDeque<>();
   private volatile CatchUp catchUp;
+  private final FirstWrites firstWrites;
   private volatile boolean everReady;
   private volatile State announced = State.STARTING;
 
@@ -64,6 +65,7 @@ public final class NodeHealth implements AutoCloseable {
   public NodeHealth(
       NodeParts node, List<Supplier<Optional<String>>> obstacles, Supplier<List<String>> standing) {
     this.node = node;
+    this.firstWrites = new FirstWrites(node);
     this.raft = node.raft();
     this.replicator = node.replicator();
     this.obstacles = List.copyOf(obstacles);
@@ -278,6 +280,9 @@ public final class NodeHealth implements AutoCloseable {
     reasons.addAll(obstacles());
     if (!leaderless.isEmpty() && raft.isDrained()) {
       reasons.add("this node is drained and stands for no election; `marmot rebalance` ends that");
+    }
+    if (!everReady && reasons.isEmpty() && firstWrites.arePending()) {
+      reasons.add("this node is still sending the commits from before its start");
     }
     return reasons.stream().distinct().toList();
   }

@@ -9,7 +9,7 @@ import dev.marmot.node.feed.event.ChangeEvent.Kind;
 import dev.marmot.proto.v1.FeedPiece;
 import dev.marmot.proto.v1.FeedValue;
 import dev.marmot.sqlite.file.codec.SchemaCodec;
-import dev.marmot.sqlite.file.values.ValueBytes;
+import dev.marmot.sqlite.file.db.ValueBytes;
 import dev.marmot.sqlite.mirror.storage.RowChange;
 import java.io.IOException;
 import java.io.UncheckedIOException;

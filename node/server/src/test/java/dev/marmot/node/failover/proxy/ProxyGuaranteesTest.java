@@ -391,7 +391,7 @@ class ProxyGuaranteesTest {
 
   @Test
   void primaryWithoutALease_neverIgnoresAPosition() throws Exception {
-    Proxied node = nodes.add(Map.of("proxy-hold", "100ms"));
+    Proxied node = nodes.add(Map.of("proxy-hold", "100ms", "proxy-forward", "writes"));
     node.access.become(WriterRole.PRIMARY, 1, false);
     Proxied serving = nodes.route(false, WRITES).primary();
     HttpSocket refused = node.request(AHEAD);

@@ -1,4 +1,4 @@
-package dev.marmot.sqlite.file.values;
+package dev.marmot.sqlite.file.db;
 
 import com.github.luben.zstd.Zstd;
 import com.google.protobuf.ByteString;
@@ -9,9 +9,9 @@ import dev.marmot.sqlite.LargeValue;
 import dev.marmot.sqlite.ProtocolRules;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
-import dev.marmot.sqlite.file.db.SqliteReplicationException;
 import java.io.IOException;
-import java.io.RandomAccessFile;
+import java.io.InputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -39,10 +39,13 @@ public final class ValueBytes {
   /** At most so many bytes from an offset on. */
   public static byte[] read(LargeValue value, long offset, int most) {
     Path file = ValueFiles.find(value.digest()).orElseThrow(() -> missing(value));
-    byte[] bytes = new byte[Math.clamp(value.length() - offset, 0, most)];
-    try (RandomAccessFile in = new RandomAccessFile(file.toFile(), "r")) {
-      in.seek(offset);
-      in.readFully(bytes);
+    int length = Math.clamp(value.length() - offset, 0, most);
+    try (InputStream in = Files.newInputStream(file)) {
+      in.skipNBytes(offset);
+      byte[] bytes = in.readNBytes(length);
+      if (bytes.length < length) {
+        throw new IOException("the file is too short");
+      }
       return bytes;
     } catch (IOException e) {
       throw new SqliteReplicationException(

@@ -1,7 +1,6 @@
-package dev.marmot.sqlite.file.values;
+package dev.marmot.sqlite.file.db;
 
 import dev.marmot.sqlite.LargeValue;
-import dev.marmot.sqlite.file.db.Statements;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.stream.Collectors;

@@ -1,7 +1,7 @@
-package dev.marmot.node.replication.retention;
+package dev.marmot.node.replication.mirror;
 
 import dev.marmot.node.replication.order.ChunkIndex;
-import dev.marmot.sqlite.file.values.ValueFiles;
+import dev.marmot.sqlite.file.db.ValueFiles;
 import dev.marmot.sqlite.machine.store.SqliteReplicaStore;
 import java.util.Set;
 

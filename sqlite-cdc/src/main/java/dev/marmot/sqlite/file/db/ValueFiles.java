@@ -1,4 +1,4 @@
-package dev.marmot.sqlite.file.values;
+package dev.marmot.sqlite.file.db;
 
 import com.google.common.collect.MapMaker;
 import com.google.common.hash.Hasher;
@@ -11,9 +11,6 @@ import dev.marmot.sqlite.FileFaults;
 import dev.marmot.sqlite.LargeValue;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
-import dev.marmot.sqlite.file.db.PrivateFiles;
-import dev.marmot.sqlite.file.db.SqliteReplicationException;
-import dev.marmot.sqlite.file.db.WalSync;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -61,7 +58,7 @@ public final class ValueFiles implements LargeValues {
   }
 
   /** The file with the bytes of a value. */
-  static Optional<Path> find(String digest) {
+  public static Optional<Path> find(String digest) {
     ValueFiles only = ONLY.get();
     return (only == null ? OPEN.values().stream() : Stream.of(only))
         .filter(it -> it.has(digest))

@@ -1,4 +1,4 @@
-package dev.marmot.sqlite.file.values;
+package dev.marmot.sqlite.file.db;
 
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;

@@ -1,10 +1,9 @@
-package dev.marmot.sqlite.file.values;
+package dev.marmot.sqlite.file.db;
 
 import com.google.common.hash.Hasher;
 import com.google.common.hash.Hashing;
 import dev.marmot.sqlite.LargeValue;
 import dev.marmot.sqlite.SqliteValue;
-import dev.marmot.sqlite.file.db.SqlConsumer;
 import java.nio.ByteBuffer;
 import java.sql.SQLException;
 

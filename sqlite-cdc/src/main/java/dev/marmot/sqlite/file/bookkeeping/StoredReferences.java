@@ -1,10 +1,12 @@
-package dev.marmot.sqlite.file.values;
+package dev.marmot.sqlite.file.bookkeeping;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.marmot.proto.v1.ValuePiece;
 import dev.marmot.sqlite.LargeValue;
 import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.db.Statements;
+import dev.marmot.sqlite.file.db.ValueBytes;
+import dev.marmot.sqlite.file.db.ValueFiles;
 import dev.marmot.sqlite.file.db.Waiting;
 import dev.marmot.sqlite.schema.Sql;
 import java.nio.ByteBuffer;

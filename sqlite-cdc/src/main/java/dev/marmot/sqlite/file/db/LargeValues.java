@@ -1,4 +1,4 @@
-package dev.marmot.sqlite.file.values;
+package dev.marmot.sqlite.file.db;
 
 import dev.marmot.sqlite.SqliteValue;
 import java.sql.SQLException;
