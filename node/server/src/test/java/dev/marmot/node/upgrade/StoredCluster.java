@@ -27,6 +27,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.stream.IntStream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 
@@ -135,12 +137,20 @@ final class StoredCluster {
     JsonArray now = new JsonObject(ProtoJson.line(reply)).getJsonArray(list);
     assertThat(before).isNotEmpty();
     for (Object old : before) {
-      assertThat(now)
-          .anySatisfy(
-              entry ->
-                  assertThat(((JsonObject) entry).getMap())
-                      .containsAllEntriesOf(((JsonObject) old).getMap()));
+      assertThat(now).as("an entry with all of %s", old).anyMatch(entry -> covers(entry, old));
     }
+  }
+
+  /** Objects may have got further fields, at any depth. */
+  private static boolean covers(Object now, Object old) {
+    if (now instanceof JsonObject is && old instanceof JsonObject was) {
+      return was.fieldNames().stream()
+          .allMatch(name -> covers(is.getValue(name), was.getValue(name)));
+    } else if (now instanceof JsonArray is && old instanceof JsonArray was) {
+      return is.size() == was.size()
+          && IntStream.range(0, was.size()).allMatch(i -> covers(is.getValue(i), was.getValue(i)));
+    }
+    return Objects.equals(now, old);
   }
 
   static Connection connect(Path database) throws SQLException {

@@ -1,7 +1,10 @@
 package dev.marmot.sqlite.machine.store;
 
+import com.google.common.collect.ArrayListMultimap;
+import com.google.common.collect.Comparators;
+import com.google.common.collect.ListMultimap;
+import com.google.common.collect.Multimaps;
 import dev.marmot.sqlite.Conflict;
-import dev.marmot.sqlite.Edit;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.capture.patch.PolicyRule;
@@ -11,10 +14,12 @@ import dev.marmot.sqlite.schema.TellingNames;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /** Finds the rules that would end the conflicts that keep being logged. Confined to one thread. */
 final class RuleHints {
@@ -26,15 +31,14 @@ final class RuleHints {
 
   private static final int OFTEN = 6;
 
-  /** Larger numbers that grow by one are times in seconds. */
+  /** Larger numbers that grow slowly are times in seconds. */
   private static final long LARGEST_COUNT = 1_000_000_000;
 
-  /** The steps of each integer column that has lost, by the rule that would add them. */
-  private final Map<PolicyRule, List<Step>> steps = new LinkedHashMap<>();
+  /** The integers that may have lost, newest first: by the rule that would add them, and by row. */
+  private final Map<PolicyRule, ListMultimap<List<SqliteValue>, Long>> lost = new LinkedHashMap<>();
 
-  private final Map<PolicyRule, Integer> refills = new LinkedHashMap<>();
-
-  private record Step(long from, long to) {}
+  /** How many entries each rule would surely have prevented. */
+  private final Map<PolicyRule, Integer> losses = new LinkedHashMap<>();
 
   /** Reads the newest entries of the conflict log. */
   RuleHints(Connection connection, long nowMillis) throws SQLException {
@@ -63,14 +67,17 @@ final class RuleHints {
     if (TellingNames.isCache(row.table())
         ? updated || conflict.isDisplaced()
         : conflict.isDisplaced() && expires(row)) {
-      refills.merge(PolicyRule.disposable(row.table()), 1, Integer::sum);
+      losses.merge(PolicyRule.disposable(row.table()), 1, Integer::sum);
     } else if (updated) {
-      for (Edit.Former former : row.edit().former()) {
-        if (former.value() instanceof SqliteValue.Int(long from)
-            && row.values().get(former.column()) instanceof SqliteValue.Int(long to)) {
-          PolicyRule rule =
-              PolicyRule.counter(row.table(), row.shape().columns().get(former.column()));
-          steps.computeIfAbsent(rule, _ -> new ArrayList<>()).add(new Step(from, to));
+      for (int i = 0; i < row.values().size(); i++) {
+        String column = row.shape().columns().get(i);
+        boolean named = conflict.lostColumns().contains(column);
+        // The entry of two equal updates names no column.
+        if ((named || conflict.reason() == Conflict.Reason.EQUAL)
+            && row.values().get(i) instanceof SqliteValue.Int(long value)) {
+          PolicyRule rule = PolicyRule.counter(row.table(), column);
+          lost.computeIfAbsent(rule, _ -> ArrayListMultimap.create()).put(row.key(), value);
+          losses.merge(rule, named ? 1 : 0, Integer::sum);
         }
       }
     }
@@ -83,30 +90,32 @@ final class RuleHints {
 
   /** Of the columns that lose like counters. */
   List<PolicyRule> counters() {
-    return steps.keySet().stream()
-        .filter(rule -> counts(rule.columns().getFirst(), steps.getOrDefault(rule, List.of())))
+    return lost.entrySet().stream()
+        .filter(it -> counts(it.getKey(), Multimaps.asMap(it.getValue()).values()))
+        .map(Map.Entry::getKey)
         .toList();
   }
 
-  /** A flag or a state grows by one too, but to few values. */
-  private static boolean counts(String column, List<Step> lost) {
-    if (TellingNames.isCounter(column)) {
-      return lost.size() >= REPEATED;
-    }
-    return !TellingNames.snakeCase(column).matches("(.*_)?(id|version)")
-        && lost.stream().allMatch(step -> step.from() < step.to() && step.to() < LARGEST_COUNT)
-        && lost.stream()
-                .filter(step -> step.to() == step.from() + 1)
-                .map(Step::to)
-                .distinct()
-                .count()
-            >= OFTEN;
+  private boolean counts(PolicyRule rule, Collection<List<Long>> rows) {
+    String column = rule.columns().getFirst();
+    return TellingNames.isCounter(column)
+        ? losses.getOrDefault(rule, 0) >= REPEATED
+            || rows.stream().anyMatch(values -> Set.copyOf(values).size() >= REPEATED)
+        : !TellingNames.snakeCase(column).matches("(.*_)?(id|version)")
+            && rows.stream().anyMatch(RuleHints::rises);
+  }
+
+  /** A flag, a state or a position also falls, or has few values. */
+  private static boolean rises(List<Long> newestFirst) {
+    return newestFirst.getFirst() < LARGEST_COUNT
+        && Comparators.isInOrder(newestFirst, Comparator.reverseOrder())
+        && Set.copyOf(newestFirst).size() >= OFTEN;
   }
 
   /** Of the tables that lose like caches. */
   List<PolicyRule> caches() {
-    return refills.entrySet().stream()
-        .filter(it -> it.getValue() >= REPEATED)
+    return losses.entrySet().stream()
+        .filter(it -> it.getKey().kind() == PolicyRule.Kind.DISPOSABLE && it.getValue() >= REPEATED)
         .map(Map.Entry::getKey)
         .toList();
   }
