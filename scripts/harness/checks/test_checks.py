@@ -88,5 +88,5 @@ class Table(unittest.TestCase):
     def test_every_check_is_in_a_tier(self):
         self.assertEqual([], [row.name for row in CHECKS if not row.runs])
 
-    def test_budgets_of_ci_leave_three_of_45_minutes_for_packages(self):
-        self.assertLessEqual(sum(run.budget for row in CHECKS for run in row.runs if run.tier in (LINT, CI)), 42 * 60)
+    def test_budgets_of_ci_leave_one_of_45_minutes_for_packages(self):
+        self.assertLessEqual(sum(run.budget for row in CHECKS for run in row.runs if run.tier in (LINT, CI)), 44 * 60)

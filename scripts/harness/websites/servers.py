@@ -123,7 +123,7 @@ class Site(Cluster):
 
     def primary(self) -> Server | None:
         """Each fault hits it, if there is one."""
-        return next((it for it in self.nodes if it.status().get("role") == "PRIMARY"), None)
+        return next((it for it in self.nodes if it.status()["primary"]["role"] == "PRIMARY"), None)
 
     def restart(self, seconds: float) -> None:
         """Stops the first server in order."""
