@@ -89,7 +89,10 @@ class FlaskForum(Blog):
         _number("topic", author.submit(f"/topic/{post}/edit", title=title, content=text, submit="y"))
 
     def view(self, browser: Browser, post: Any) -> str:
-        return str(re.findall(r"<title>\s*(\w+)", browser.page(f"/topic/{post}"))[0])
+        page = browser.page(f"/topic/{post}")
+        if found := re.search(r"<title>\s*(\w+) - Topic", page):
+            return found[1]
+        raise Refused(404, page)  # its error page has the status 200
 
     def comment(self, browser: Browser, post: Any, text: str) -> Any:
         return _number("post", browser.submit(f"/topic/{post}", content=text, submit="y"))
