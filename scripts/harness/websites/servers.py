@@ -153,6 +153,7 @@ class Site(Cluster):
                 ip("-n", one.space, "neigh", "delete", other.host, "dev", "eth0")
 
     def warnings(self) -> list[str]:
-        """Those of `marmot status`, on all servers."""
+        """Those of `marmot status`, on all servers. A primary that is cut off must roll unanswered requests back."""
         return [f"{server.name} warns: {text}" for server in self.nodes
-                for text in json.loads(server.tell("status", "--json")).get("warnings", [])]
+                for text in json.loads(server.tell("status", "--json")).get("warnings", [])
+                if self.writers == "all" or "rolled back" not in text and "rollbacks" not in text]
