@@ -38,13 +38,13 @@ class _Album:
         chance = random.Random(version)
         return b"".join(chance.randbytes(1 << 20) for _ in range(self.trial.options.mebibytes))
 
-    def write(self, node: CabledNode | None, sql: str, *values: bytes) -> None:
+    def write(self, node: CabledNode | None, sql: str, *photos: bytes) -> None:
         """In one transaction; without a node only on the plain file."""
         for file in [self.plain, *([node.db] if node else [])]:
             with contextlib.closing(sqlite3.connect(file, timeout=600, autocommit=True)) as db:
                 db.execute("BEGIN IMMEDIATE")
                 for statement in sql.split(";"):
-                    db.execute(statement, values[:statement.count("?")])
+                    db.execute(statement, photos[:statement.count("?")])
                 db.execute("COMMIT")
 
     def kill(self, node: CabledNode) -> None:
