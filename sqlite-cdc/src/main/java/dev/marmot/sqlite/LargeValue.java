@@ -84,4 +84,9 @@ public record LargeValue(boolean text, long length, String digest) implements Sq
   static int hashCodeOf(byte[] bytes) {
     return bytes.length > MIN_INLINE_BYTES ? bytes.length : Arrays.hashCode(bytes);
   }
+
+  /** In how many pieces it travels. */
+  public int pieces() {
+    return Math.toIntExact(Math.ceilDiv(length, ProtocolRules.PIECE_BYTES));
+  }
 }

@@ -3,9 +3,9 @@ package dev.marmot.sqlite.file.bookkeeping;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.marmot.proto.v1.ValuePiece;
 import dev.marmot.sqlite.LargeValue;
+import dev.marmot.sqlite.file.codec.ValuePieces;
 import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.db.Statements;
-import dev.marmot.sqlite.file.db.ValueBytes;
 import dev.marmot.sqlite.file.db.ValueFiles;
 import dev.marmot.sqlite.file.db.Waiting;
 import dev.marmot.sqlite.schema.Sql;
@@ -83,10 +83,10 @@ public final class StoredReferences {
                 .formatted(CARRIED));
         try (Query add =
             new Query(connection, "INSERT OR IGNORE INTO main." + CARRIED + " VALUES(?1,?2,?3)")) {
-          for (int i = 0; i < ValueBytes.pieces(value); i++) {
+          for (int i = 0; i < value.pieces(); i++) {
             add.bind(1, digest)
                 .bind(2, i)
-                .bind(3, ValueBytes.piece(value, i).toByteArray())
+                .bind(3, ValuePieces.piece(value, i).toByteArray())
                 .update();
           }
         }

@@ -58,8 +58,7 @@ public final class RowHash {
   static void append(SqliteValue value, HashStream128 hash) {
     if (value instanceof LargeValue large) {
       appendLength(large.text(), large.length(), hash);
-      IntStream.range(0, ValueBytes.pieces(large))
-          .forEach(i -> hash.putBytes(ValueBytes.slice(large, i)));
+      IntStream.range(0, large.pieces()).forEach(i -> hash.putBytes(ValueBytes.slice(large, i)));
       return;
     }
     ByteArrayOutputStream out = new ByteArrayOutputStream();

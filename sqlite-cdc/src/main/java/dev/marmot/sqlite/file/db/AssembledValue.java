@@ -39,7 +39,7 @@ public final class AssembledValue extends Function {
     if (!ValueBytes.exist(value)) {
       throw ValueBytes.missing(value);
     }
-    return IntStream.range(0, ValueBytes.pieces(value))
+    return IntStream.range(0, value.pieces())
         .mapToObj(i -> "\"%s %d %d\"".formatted(value.digest(), value.length(), i))
         .collect(Collectors.joining(",", "[", "]"));
   }

@@ -1,8 +1,6 @@
 package dev.marmot.sqlite.file.db;
 
 import com.github.luben.zstd.Zstd;
-import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
 import dev.marmot.proto.v1.ValuePiece;
 import dev.marmot.sqlite.FileFaults;
 import dev.marmot.sqlite.LargeValue;
@@ -100,23 +98,9 @@ public final class ValueBytes {
         : row.with(inMemory(row.values(), mostBytes));
   }
 
-  /** In how many pieces a value travels. */
-  public static int pieces(LargeValue value) {
-    return Math.toIntExact(Math.ceilDiv(value.length(), PIECE_BYTES));
-  }
-
-  /** The bytes of one of them. */
+  /** The bytes of one of its {@linkplain LargeValue#pieces pieces}. */
   public static byte[] slice(LargeValue value, int index) {
     return read(value, (long) index * PIECE_BYTES, PIECE_BYTES);
-  }
-
-  public static ValuePiece piece(LargeValue value, int index) {
-    return ValuePiece.newBuilder()
-        .setValue(ByteString.copyFrom(value.reference()))
-        .setOffset((long) index * PIECE_BYTES)
-        .setFollowing(pieces(value) - 1 - index)
-        .setBytes(UnsafeByteOperations.unsafeWrap(Zstd.compress(slice(value, index), 1)))
-        .build();
   }
 
   /** The value to which a piece belongs. */

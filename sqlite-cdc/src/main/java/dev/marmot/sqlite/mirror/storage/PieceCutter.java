@@ -10,6 +10,7 @@ import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.file.codec.ChangeSetCodec;
 import dev.marmot.sqlite.file.codec.SchemaCodec;
 import dev.marmot.sqlite.file.codec.Slicer;
+import dev.marmot.sqlite.file.codec.ValuePieces;
 import dev.marmot.sqlite.file.db.ValueBytes;
 import dev.marmot.sqlite.file.ddl.FileSchema;
 import java.util.ArrayList;
@@ -80,9 +81,9 @@ public final class PieceCutter {
                 .setColumn(row.shape().columns().get(column))
                 .setOperation(String.valueOf(change.operation()))
                 .setKeyHash(row.keyHash());
-        for (int i = 0; i < ValueBytes.pieces(value); i++) {
+        for (int i = 0; i < value.pieces(); i++) {
           pieces.accept(
-              head.toBuilder().setValue(told.setPiece(ValueBytes.piece(value, i))).build());
+              head.toBuilder().setValue(told.setPiece(ValuePieces.piece(value, i))).build());
         }
       }
     }

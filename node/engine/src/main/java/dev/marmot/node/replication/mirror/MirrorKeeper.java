@@ -66,7 +66,7 @@ public final class MirrorKeeper implements MirrorGate, AutoCloseable {
       ProtocolRules rules) {
     this.parts = new MirrorParts(store, logs, chunks, files, uses, rules, new MirrorView());
     this.store = store;
-    store.options().valueFiles().ifPresent(chunks::keepValuesIn);
+    store.options().valueFiles().ifPresent(values -> chunks.keepValuesIn(values::add));
     this.uses = uses;
     this.lag = new MirrorLag(store, new ForLag());
     this.link = new MirrorLink(store.options(), new ForStore());

@@ -12,7 +12,6 @@ import dev.marmot.sqlite.ProtocolRules;
 import dev.marmot.sqlite.ProtocolRules.Rule;
 import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
-import dev.marmot.sqlite.file.db.ValueFiles;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -20,6 +19,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -36,7 +36,7 @@ public final class ChunkIndex {
   private final Outlines outlines = new Outlines();
   private final Set<Hold> holds = ConcurrentHashMap.newKeySet();
   private volatile @Nullable ReplicaState mirror;
-  private volatile @Nullable ValueFiles values;
+  private volatile @Nullable Predicate<ValuePiece> values;
   private volatile Conversion conversion = (id, rows) -> rows;
 
   /** Gives the stored rows of a change set the form that this version writes. Thread-safe. */
@@ -62,8 +62,12 @@ public final class ChunkIndex {
     return conversion;
   }
 
-  /** Call it before the logs are read, unless rows are only looked at. */
-  public void keepValuesIn(ValueFiles files) {
+  /**
+   * Call it before the logs are read, unless rows are only looked at.
+   *
+   * @param files stores a piece, and says whether it has the whole value
+   */
+  public void keepValuesIn(Predicate<ValuePiece> files) {
     values = files;
   }
 
@@ -156,7 +160,7 @@ public final class ChunkIndex {
   /** Writes the large values of a change set to their files; false while a chunk cannot be read. */
   public boolean readValues(OrderedLogs logs, ChangeSetId id, Record record) {
     @Nullable Place[] known = places.get(id);
-    ValueFiles files = values;
+    Predicate<ValuePiece> files = values;
     int index = record.getChunks() - record.getValueChunks();
     while (files != null && index < record.getChunks()) {
       Place place = has(id, index) && known != null ? known[index] : null;
@@ -165,7 +169,7 @@ public final class ChunkIndex {
         return false;
       }
       ValuePiece piece = chunk.get().getValue();
-      index += files.add(piece) ? 1 + piece.getFollowing() : 1;
+      index += files.test(piece) ? 1 + piece.getFollowing() : 1;
     }
     return true;
   }

@@ -16,7 +16,6 @@ import dev.marmot.sqlite.ReplicaState;
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.file.codec.ChangeSetCodec;
 import dev.marmot.sqlite.file.codec.Slicer;
-import dev.marmot.sqlite.file.db.ValueBytes;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -149,7 +148,7 @@ public final class Cutter {
     if (inline) {
       record.setInlineRows(pieces.remove(0).bytes());
     }
-    int valueChunks = values.keySet().stream().mapToInt(ValueBytes::pieces).sum();
+    int valueChunks = values.keySet().stream().mapToInt(LargeValue::pieces).sum();
     Record done = record.setChunks(pieces.size() + valueChunks).setValueChunks(valueChunks).build();
     InFlight f = new InFlight(id, done, captured.rows().size(), bytes);
     pieces.forEach(piece -> f.addPiece(piece.bytes(), piece.continues(), piece.shard()));

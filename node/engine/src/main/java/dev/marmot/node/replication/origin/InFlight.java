@@ -5,7 +5,7 @@ import dev.marmot.proto.v1.Chunk;
 import dev.marmot.proto.v1.Record;
 import dev.marmot.sqlite.ChangeSetId;
 import dev.marmot.sqlite.LargeValue;
-import dev.marmot.sqlite.file.db.ValueBytes;
+import dev.marmot.sqlite.file.codec.ValuePieces;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
@@ -43,12 +43,12 @@ public final class InFlight {
 
   /** Its pieces are read whenever they are proposed. */
   void addValue(LargeValue value, int shard) {
-    int count = ValueBytes.pieces(value);
+    int count = value.pieces();
     IntStream.range(0, count)
         .forEach(
             i ->
                 add(
-                    () -> Chunk.newBuilder().setValue(ValueBytes.piece(value, i)),
+                    () -> Chunk.newBuilder().setValue(ValuePieces.piece(value, i)),
                     (int) (value.length() / count),
                     shard));
   }

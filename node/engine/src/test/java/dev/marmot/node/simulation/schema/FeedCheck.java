@@ -120,7 +120,7 @@ final class FeedCheck {
       mirror.feed(true);
       SharedLogs.Copy copy = logs.new Copy();
       ChunkIndex chunks = new ChunkIndex(mirror.replica()::state, ProtocolRules.ALL);
-      chunks.keepValuesIn(values);
+      chunks.keepValuesIn(values::add);
       copy.deliver(Integer.MAX_VALUE, new ChunkListener(chunks));
       MirrorApplier applier =
           new MirrorApplier(copy, chunks, new Mortal(mirror, dies), ProtocolRules.ALL);
