@@ -92,13 +92,17 @@ public final class FileUpgrade {
     sendOversizedRows(connection);
   }
 
-  /** Up to format 6, a row above a limit stayed on its node, and its key in the change log. */
+  /**
+   * Up to format 6, a row above a limit stayed on its node, and its key in the change log. Their
+   * table stays: a new schema cookie would look like a rebuild of every table.
+   */
   private static void sendOversizedRows(Connection connection) throws SQLException {
     String table = Leftovers.OVERSIZED;
     if (Statements.number(connection, "SELECT 1 FROM main.sqlite_schema WHERE name='" + table + "'")
-        != 0) {
+            != 0
+        && Statements.number(connection, "SELECT count(*) FROM main." + table) > 0) {
       ChangeLog.logAgain(connection, "SELECT seq FROM main." + table);
-      Statements.execute(connection, "DROP TABLE main." + table);
+      Statements.execute(connection, "DELETE FROM main." + table);
     }
   }
 }
