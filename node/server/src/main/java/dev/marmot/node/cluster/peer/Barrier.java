@@ -7,13 +7,13 @@ import dev.marmot.raft.NodeId;
 import dev.marmot.raft.RaftNode;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * Everything that was committed anywhere before the call is visible here, and this node's own
@@ -54,31 +54,20 @@ public final class Barrier {
           new IllegalStateException("this node is not a member of the cluster now"));
     }
     List<CompletableFuture<Long>> flushed = new ArrayList<>();
-    Set<String> behind = new ConcurrentSkipListSet<>();
     for (Member member : servers) {
       flushed.add(
-          named(
-              member,
-              PeerCalls.flush(raft, member.id(), receivers(member.id()), timeout, true)
-                  .thenApply(
-                      reply -> {
-                        reply
-                            .getBehindList()
-                            .forEach(
-                                it -> behind.add("node %d: %s".formatted(member.id().value(), it)));
-                        return reply.getPosition();
-                      })));
+          named(member, PeerCalls.flush(raft, member.id(), receivers(member.id()), timeout, true)));
     }
     CompletableFuture<Long> mine = flushed.get(own);
     return all(flushed)
+        .thenApply(Collections::max)
         .thenCompose(
             everything ->
                 replica
                     .reached(everything)
                     .orTimeout(Math.max(1, deadline - System.nanoTime()), TimeUnit.NANOSECONDS)
-                    .thenCombine(
-                        onOthers(mine.join(), deadline),
-                        (_, _) -> new Passed(everything, List.copyOf(behind))));
+                    .thenCompose(_ -> behindAt(mine.join(), deadline))
+                    .thenApply(behind -> new Passed(everything, behind)));
   }
 
   /** Who must have a node's conflict log. Only the links of this node are needed for that. */
@@ -88,16 +77,20 @@ public final class Barrier {
         : List.of(self);
   }
 
-  private CompletableFuture<Long> onOthers(long position, long deadline) {
+  /** Completes when all nodes have reached a position. */
+  private CompletableFuture<List<String>> behindAt(long position, long deadline) {
     Duration left = Duration.ofNanos(Math.max(1, deadline - System.nanoTime()));
-    List<CompletableFuture<Long>> reached = new ArrayList<>();
+    List<CompletableFuture<Stream<String>>> reached = new ArrayList<>();
     for (Member member : raft.servers()) {
-      reached.add(named(member, PeerCalls.await(raft, member.id(), position, left)));
+      String node = "node %d: ".formatted(member.id().value());
+      reached.add(
+          named(member, PeerCalls.awaitWhole(raft, member.id(), position, left))
+              .thenApply(behind -> behind.stream().map(node::concat)));
     }
-    return all(reached);
+    return all(reached).thenApply(answers -> answers.stream().flatMap(it -> it).sorted().toList());
   }
 
-  private static CompletableFuture<Long> named(Member member, CompletableFuture<Long> call) {
+  private static <T> CompletableFuture<T> named(Member member, CompletableFuture<T> call) {
     return call.exceptionally(
         failure -> {
           Throwable cause = Failures.root(failure);
@@ -109,9 +102,8 @@ public final class Barrier {
         });
   }
 
-  /** The largest of the answers. */
-  private static CompletableFuture<Long> all(List<CompletableFuture<Long>> calls) {
+  private static <T> CompletableFuture<List<T>> all(List<CompletableFuture<T>> calls) {
     return CompletableFuture.allOf(calls.toArray(CompletableFuture[]::new))
-        .thenApply(unused -> calls.stream().mapToLong(CompletableFuture::join).max().orElseThrow());
+        .thenApply(_ -> calls.stream().map(CompletableFuture::join).toList());
   }
 }

@@ -60,27 +60,29 @@ public final class PeerCalls {
     return Map.ofEntries(
         helloHandler(identity, standing, introduced),
         FLUSH.by(request -> flushed(replica, request)),
-        AWAIT.by(
-            request ->
-                replica
-                    .reached(request.getPosition())
-                    .thenApply(at -> AwaitPositionReply.newBuilder().setPosition(at).build())));
+        AWAIT.by(request -> reached(replica, request)));
   }
 
   private static CompletionStage<FlushReply> flushed(Replica replica, FlushRequest request) {
-    Supplier<CompletionStage<FlushReply.Builder>> flush =
-        () ->
-            replica
-                .flush(
-                    request.getReceiversList().stream().map(NodeId::new).toList(),
-                    Duration.ofMillis(request.getTimeoutMillis()))
-                .thenApply(FlushReply.newBuilder()::setPosition);
-    return request.getWhole()
-        ? replica
-            .findMissedWrites()
-            .thenCompose(_ -> flush.get())
-            .thenCompose(reply -> replica.behind().thenApply(it -> reply.addAllBehind(it).build()))
-        : flush.get().thenApply(FlushReply.Builder::build);
+    CompletionStage<?> searched =
+        request.getWhole() ? replica.findMissedWrites() : CompletableFuture.completedFuture(true);
+    List<NodeId> receivers = request.getReceiversList().stream().map(NodeId::new).toList();
+    return searched
+        .thenCompose(_ -> replica.flush(receivers, Duration.ofMillis(request.getTimeoutMillis())))
+        .thenApply(at -> FlushReply.newBuilder().setPosition(at).build());
+  }
+
+  /** The entries up to that position may have brought a table that this node refuses. */
+  private static CompletionStage<AwaitPositionReply> reached(
+      Replica replica, AwaitPositionRequest request) {
+    CompletionStage<AwaitPositionReply.Builder> reply =
+        replica
+            .reached(request.getPosition())
+            .thenApply(AwaitPositionReply.newBuilder()::setPosition);
+    if (request.getWhole()) {
+      reply = reply.thenCompose(it -> replica.behind().thenApply(it::addAllBehind));
+    }
+    return reply.thenApply(AwaitPositionReply.Builder::build);
   }
 
   /** What a witness answers: it has no commits of its own. */
@@ -124,13 +126,13 @@ public final class PeerCalls {
    */
   public static CompletableFuture<Long> flush(
       RaftNode raft, NodeId to, List<NodeId> receivers, Duration timeout) {
-    return flush(raft, to, receivers, timeout, false).thenApply(FlushReply::getPosition);
+    return flush(raft, to, receivers, timeout, false);
   }
 
   /**
-   * @param whole whether it looks for missed writes first, and says what stays behind
+   * @param whole whether it looks for missed writes first
    */
-  static CompletableFuture<FlushReply> flush(
+  static CompletableFuture<Long> flush(
       RaftNode raft, NodeId to, List<NodeId> receivers, Duration timeout, boolean whole) {
     FlushRequest request =
         FlushRequest.newBuilder()
@@ -138,7 +140,7 @@ public final class PeerCalls {
             .setTimeoutMillis(timeout.toMillis())
             .setWhole(whole)
             .build();
-    return FLUSH.call(raft.to(to), request, timeout);
+    return FLUSH.call(raft.to(to), request, timeout).thenApply(FlushReply::getPosition);
   }
 
   /** Answers when another node's file stands at a position. */
@@ -147,5 +149,13 @@ public final class PeerCalls {
     return AWAIT
         .call(raft.to(to), AwaitPositionRequest.newBuilder().setPosition(position).build(), timeout)
         .thenApply(AwaitPositionReply::getPosition);
+  }
+
+  /** The same, and answers with the rows and tables that stay behind on that node. */
+  static CompletableFuture<List<String>> awaitWhole(
+      RaftNode raft, NodeId to, long position, Duration timeout) {
+    AwaitPositionRequest request =
+        AwaitPositionRequest.newBuilder().setPosition(position).setWhole(true).build();
+    return AWAIT.call(raft.to(to), request, timeout).thenApply(AwaitPositionReply::getBehindList);
   }
 }
