@@ -98,9 +98,7 @@ public final class FileUpgrade {
    */
   private static void sendOversizedRows(Connection connection) throws SQLException {
     String table = Leftovers.OVERSIZED;
-    if (Statements.number(connection, "SELECT 1 FROM main.sqlite_schema WHERE name='" + table + "'")
-            != 0
-        && Statements.number(connection, "SELECT count(*) FROM main." + table) > 0) {
+    if (Leftovers.hasOversized(connection)) {
       ChangeLog.logAgain(connection, "SELECT seq FROM main." + table);
       Statements.execute(connection, "DELETE FROM main." + table);
     }

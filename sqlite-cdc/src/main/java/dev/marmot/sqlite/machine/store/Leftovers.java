@@ -105,6 +105,13 @@ public final class Leftovers {
     }
   }
 
+  public static boolean hasOversized(Connection file) throws SQLException {
+    return Statements.number(
+                file, "SELECT 1 FROM main.sqlite_schema WHERE name='" + OVERSIZED + "'")
+            != 0
+        && Statements.number(file, "SELECT count(*) FROM main." + OVERSIZED) > 0;
+  }
+
   private static void unsent(Connection file, Visitor visitor) throws SQLException {
     DatabaseSchema schema = new SchemaReader().read(file);
     Map<Long, TableSchema> tables = new HashMap<>();
@@ -121,8 +128,7 @@ public final class Leftovers {
             return true;
           };
       Set<Long> oversized = new HashSet<>();
-      if (Statements.number(file, "SELECT 1 FROM main.sqlite_schema WHERE name='" + OVERSIZED + "'")
-          != 0) {
+      if (hasOversized(file)) {
         try (Query seqs = new Query(file, "SELECT seq FROM main." + OVERSIZED)) {
           seqs.forEach(row -> oversized.add(row.number(0)));
         }

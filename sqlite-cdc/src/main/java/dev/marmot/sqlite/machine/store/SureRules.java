@@ -18,6 +18,10 @@ public final class SureRules {
 
   private SureRules() {}
 
+  public static List<PolicyRule> of(Frameworks frameworks) {
+    return frameworks.caches().stream().map(PolicyRule::disposable).toList();
+  }
+
   /** Writes nothing to the file. */
   public static List<PolicyRule> of(Path database, TablePatterns excluded) {
     DatabaseFile file = new DatabaseFile(database, LOCK_WAIT);
@@ -25,7 +29,7 @@ public final class SureRules {
       List<String> tables =
           new SchemaReader(excluded)
               .read(connection).all().stream().map(TableSchema::name).sorted().toList();
-      return Frameworks.of(database, tables).caches().stream().map(PolicyRule::disposable).toList();
+      return of(Frameworks.of(database, tables));
     } catch (SQLException e) {
       throw file.explained("read", e);
     }

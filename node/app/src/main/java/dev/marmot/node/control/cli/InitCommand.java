@@ -16,6 +16,7 @@ import dev.marmot.sqlite.control.doctor.Doctor;
 import dev.marmot.sqlite.control.doctor.FileVerdict;
 import dev.marmot.sqlite.control.doctor.Report;
 import dev.marmot.sqlite.file.db.Extensions;
+import dev.marmot.sqlite.machine.store.SureRules;
 import dev.marmot.sqlite.machine.store.Unsupported;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.Frameworks;
@@ -164,10 +165,10 @@ final class InitCommand implements Callable<Integer> {
       print(List.of("The database brings " + String.join(", ", restored.words()) + "."));
     }
     Frameworks frameworks = Frameworks.of(database, report.replicated());
-    List<PolicyRule> sure = frameworks.caches().stream().map(PolicyRule::disposable).toList();
+    List<PolicyRule> sure = SureRules.of(frameworks);
     report = report.given(sure);
     Optional<String> contention = WritersChoice.contention(frameworks);
-    boolean onePrimary = SiteAdvice.hasPrimary(options);
+    boolean onePrimary = WritersChoice.hasPrimary(options);
     FileVerdict verdict = FileVerdict.of(database.toString(), report, onePrimary);
     if (!options.containsKey("writers") && !verdict.singleWriter() && contention.isPresent()) {
       verdict = FileVerdict.of(database.toString(), report, true); // it must not advise all writers
@@ -197,7 +198,7 @@ final class InitCommand implements Callable<Integer> {
               "Using the rule `disposable` for %s, since a cache may lose rows."
                   .formatted(String.join(", ", frameworks.caches()))));
     }
-    if (!SiteAdvice.hasPrimary(options)) {
+    if (!WritersChoice.hasPrimary(options)) {
       print(List.of(MirrorSpace.line(database)));
     }
     print(List.of(SiteAdvice.files(database, options)));

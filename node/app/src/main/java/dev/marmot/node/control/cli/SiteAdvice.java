@@ -23,11 +23,6 @@ final class SiteAdvice {
 
   private SiteAdvice() {}
 
-  static boolean hasPrimary(Map<String, String> options) {
-    return options.containsKey("data-dir")
-        || options.getOrDefault("writers", "").strip().equalsIgnoreCase("primary");
-  }
-
   /** Names the folders beside a database, those that sound like uploads first. */
   static String files(Path database, Map<String, String> options) throws IOException {
     List<Path> own =
@@ -75,7 +70,7 @@ final class SiteAdvice {
           "  option httpchk GET /.marmot/ready",
           "  server n1 %s check inter 1s fall 2 rise 1".formatted(reached));
     }
-    return hasPrimary(options)
+    return WritersChoice.hasPrimary(options)
         ? List.of(
             "Only the primary takes writes. With --proxy, a load balancer may send any request to any server.")
         : List.of(

@@ -64,6 +64,11 @@ record WritersChoice(boolean primary, String reason, Optional<String> wideKeys) 
     return word;
   }
 
+  static boolean hasPrimary(Map<String, String> options) {
+    return options.containsKey("data-dir")
+        || options.getOrDefault("writers", "").strip().equalsIgnoreCase("primary");
+  }
+
   /** Empty unless Marmot runs an application or is its proxy. */
   static Optional<WritersChoice> application(Map<String, String> options) {
     return Stream.of("exec", "proxy")

@@ -46,9 +46,7 @@ public interface WriteAccess {
   }
 
   /** Completes with a position that covers every write that any node has confirmed so far. */
-  default CompletableFuture<Long> newestPosition() {
-    return reached(-1);
-  }
+  CompletableFuture<Long> newestPosition();
 
   /** Completes when this node's file has reached a position. The caller sets the time limit. */
   CompletableFuture<Long> reached(long position);

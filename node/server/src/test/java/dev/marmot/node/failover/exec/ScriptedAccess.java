@@ -65,6 +65,11 @@ final class ScriptedAccess implements WriteAccess {
   }
 
   @Override
+  public CompletableFuture<Long> newestPosition() {
+    throw new UnsupportedOperationException();
+  }
+
+  @Override
   public CompletableFuture<Long> reached(long position) {
     throw new UnsupportedOperationException();
   }
