@@ -2,6 +2,7 @@
 import argparse
 import contextlib
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -12,6 +13,8 @@ from pathlib import Path
 from typing import Collection
 
 from .node import LAUNCHER
+
+MISSED_WRITE = re.compile(b"a comparison has found a missed write|sent writes that no trigger had seen")
 
 
 def parser(name, description):
@@ -24,9 +27,12 @@ def parser(name, description):
 
 
 def _check_no_missed_write(home: Path) -> None:
-    """Marmot repairs what a fast path of --data-dir has missed, which must not pass for success."""
+    """Marmot repairs what its triggers or a fast path of --data-dir have missed, which must not pass for success.
+
+    Only the scenario bypass plants such writes.
+    """
     for log in (path for depth in range(4) for path in home.glob("*/" * depth + "*.log") if path.is_file()):
-        if b"a comparison has found a missed write" in log.read_bytes():
+        if "bypass" not in log.relative_to(home).parts and MISSED_WRITE.search(log.read_bytes()):
             raise RuntimeError(f"a node has missed a write, see {log}")
 
 

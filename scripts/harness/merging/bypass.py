@@ -32,11 +32,15 @@ def _upload(db: sqlite3.Connection, row: int) -> None:
     _blob(db, ROWS + row)
 
 
-def _fail(db: sqlite3.Connection, row: int) -> None:
-    db.execute("CREATE TEMP TRIGGER stop AFTER UPDATE ON main.uploads BEGIN SELECT RAISE(FAIL, 'stop'); END")
-    with contextlib.suppress(sqlite3.IntegrityError):
-        db.execute("UPDATE uploads SET name='failed' WHERE id=?", (row,))
-    db.execute("DROP TRIGGER stop")
+def _failing(trigger: str) -> Way:
+    def write(db: sqlite3.Connection, row: int) -> None:
+        db.execute("BEGIN IMMEDIATE")
+        db.execute(f"CREATE {trigger} stop AFTER UPDATE ON main.uploads BEGIN SELECT RAISE(FAIL, 'stop'); END")
+        with contextlib.suppress(sqlite3.IntegrityError):
+            db.execute("UPDATE uploads SET name='failed' WHERE id=?", (row,))
+        db.execute("DROP TRIGGER stop")
+        db.execute("COMMIT")
+    return write
 
 
 def _ignored(db: sqlite3.Connection, row: int) -> None:
@@ -55,7 +59,8 @@ def _without_triggers(sql: str) -> Way:
 
 
 WAYS: dict[str, Way] = {
-    "a blob write": _blob, "an upload": _upload, "RAISE(FAIL)": _fail, "SQLITE_IGNORE": _ignored,
+    "a blob write": _blob, "an upload": _upload, "SQLITE_IGNORE": _ignored,
+    "RAISE(FAIL) in a TEMP trigger": _failing("TEMP TRIGGER"), "RAISE(FAIL) in a new trigger": _failing("TRIGGER"),
     "an update without triggers": _without_triggers("UPDATE uploads SET name='off' WHERE id=?"),
     "an insert without triggers": _without_triggers(f"INSERT INTO uploads VALUES(? + {ROWS}, 'off', x'00')"),
     "a delete without triggers": _without_triggers("DELETE FROM uploads WHERE id=?")}
