@@ -103,4 +103,34 @@ final class MirrorIndexesTest {
       assertIndexes(cluster, "a_unique", "d_generated", "spare_2");
     }
   }
+
+  @Test
+  void indexThatASearchTriggerReads_isKept() throws Exception {
+    String schema =
+        """
+        CREATE TABLE post(id INTEGER PRIMARY KEY, title);
+        CREATE TABLE tag(id INTEGER PRIMARY KEY, post, name);
+        CREATE TABLE remark(id INTEGER PRIMARY KEY, post, body);
+        CREATE INDEX spare ON post(title);
+        CREATE INDEX tags ON tag(post);
+        CREATE INDEX remarks ON remark(post);
+        CREATE VIEW discussion AS SELECT post, body FROM remark;
+        CREATE VIRTUAL TABLE search USING fts5(body);
+        CREATE TRIGGER tagged AFTER INSERT ON post BEGIN
+          INSERT INTO search SELECT name FROM tag WHERE tag.post=new.id; END;
+        """;
+    try (MergingCluster cluster =
+        new MergingCluster(
+            directory, schema, new Random(1), node -> node.withKeyBlocks().merging(true))) {
+      assertIndexes(cluster, "tags");
+
+      Shop.execute(
+          cluster.file(1),
+          """
+          CREATE TRIGGER discussed AFTER UPDATE ON post BEGIN
+            INSERT INTO search SELECT body FROM discussion AS d WHERE d.post=new.id; END;
+          """);
+      assertIndexes(cluster, "remarks", "tags");
+    }
+  }
 }

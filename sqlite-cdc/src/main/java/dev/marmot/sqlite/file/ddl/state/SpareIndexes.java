@@ -9,17 +9,23 @@ import dev.marmot.sqlite.schema.ForeignKey;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.SqlTokens;
 import dev.marmot.sqlite.schema.SqlTokens.Token;
+import dev.marmot.sqlite.schema.TriggerSql;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The indexes that a mirror omits, because they neither refuse a row nor find the children of one.
- * Its known schema still has them. Pure functions of a connection.
+ * The indexes that a mirror omits, because they neither refuse a row, nor find the children of one,
+ * nor serve a trigger that runs there. Its known schema still has them. Pure functions of a
+ * connection.
  */
 public final class SpareIndexes {
   /** Exists in a file that omits them. */
@@ -42,6 +48,50 @@ public final class SpareIndexes {
     if (!areOmitted(connection)) {
       return List.of();
     }
+    Set<String> read = readForSearchIndexes(schema);
+    return withoutConstraint(connection, schema).stream()
+        .filter(
+            it ->
+                !read.contains(
+                    Sql.fold(Objects.requireNonNull(schema.tables().get(it.table())).name())))
+        .toList();
+  }
+
+  /** The tables that are read by triggers that use a virtual table, also through views. */
+  private static Set<String> readForSearchIndexes(FileSchema schema) {
+    Set<String> virtual = new HashSet<>();
+    Map<String, String> views = new HashMap<>();
+    List<String> triggers = new ArrayList<>();
+    for (SchemaObject object : schema.objects()) {
+      switch (object.kind()) {
+        case VIRTUAL_TABLE -> virtual.add(Sql.fold(object.name()));
+        case VIEW -> views.put(Sql.fold(object.name()), object.sql());
+        case TRIGGER -> triggers.add(object.sql());
+        case INDEX -> {}
+      }
+    }
+    Set<String> read = new HashSet<>();
+    triggers.stream()
+        .filter(sql -> virtual.stream().anyMatch(TriggerSql.parse(sql)::uses))
+        .forEach(sql -> addSources(sql, views, read));
+    return read;
+  }
+
+  private static void addSources(String sql, Map<String, String> views, Set<String> read) {
+    List<Token> tokens = SqlTokens.of(sql);
+    for (int at = 1; at < tokens.size(); at++) {
+      Token before = tokens.get(at - 1);
+      String name = Sql.fold(tokens.get(at).value());
+      if ((before.is("FROM") || before.is("JOIN") || before.symbol(','))
+          && read.add(name)
+          && views.containsKey(name)) {
+        addSources(views.get(name), views, read);
+      }
+    }
+  }
+
+  private static List<SchemaObject> withoutConstraint(Connection connection, FileSchema schema)
+      throws SQLException {
     Set<List<String>> references = new HashSet<>();
     for (ForeignKey key : ForeignKey.all(connection)) {
       key.from().forEach(column -> references.add(List.of(key.child(), column)));
@@ -112,7 +162,7 @@ public final class SpareIndexes {
           new Query(copy, "SELECT name FROM main.sqlite_schema WHERE type='index'")) {
         names.forEach(row -> present.add(Sql.fold(row.text(0))));
       }
-      for (SchemaObject index : omitted(copy, SchemaMemory.ofSnapshot(copy).schema())) {
+      for (SchemaObject index : withoutConstraint(copy, SchemaMemory.ofSnapshot(copy).schema())) {
         if (!present.contains(Sql.fold(index.name()))) {
           Statements.execute(copy, index.sql());
         }
