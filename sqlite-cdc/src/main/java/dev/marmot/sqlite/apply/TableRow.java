@@ -216,7 +216,7 @@ final class TableRow extends ReplicaRow {
     StoredRow vacated = in.vacated().remove(key());
     StoredRow before = before(vacated);
     try { // no lambda for each row: Java's first compiler makes them slowly
-      in.side().triggers().suspend(table.schema());
+      in.side().triggers().watch(table.schema());
       in.read().forget(key());
       WriteResult result = table.write(image(), vacated);
       if (result instanceof WriteResult.Stored) {
@@ -259,7 +259,7 @@ final class TableRow extends ReplicaRow {
     open.judge(
         "delete from table " + table.schema().name(),
         () -> {
-          in.side().triggers().suspend(table.schema());
+          in.side().triggers().watch(table.schema());
           in.read().forget(key());
           if (values != null) {
             table.delete(values);

@@ -2,10 +2,12 @@ package dev.marmot.sqlite.apply;
 
 import com.google.common.collect.MapMaker;
 import dev.marmot.sqlite.apply.local.LocalFollower;
+import dev.marmot.sqlite.file.db.HiddenTriggers;
 import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.db.SqliteError;
 import dev.marmot.sqlite.file.db.Statements;
 import dev.marmot.sqlite.file.document.DeleteFlags;
+import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.DocumentTables;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.SqlTokens;
@@ -23,7 +25,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,11 +35,11 @@ import org.slf4j.LoggerFactory;
  * Keeps the application's triggers from running inside an apply transaction: their effects arrive
  * as rows of their own. Confined to the applier thread, {@link #passedIndexes} excepted.
  *
- * <p>They are dropped at the first write to their table and re-created from their own text before
- * the commit, each in its place in the schema table, because SQLite fires triggers in that order,
- * ours among them. The schema cookie is put back: applications do not even parse the schema again,
- * and a crash rolls it all back (docs/internals/sqlite.md#triggers-of-the-application). A WHEN
- * guard would not do: a trigger that calls a function of the application fails when it is prepared.
+ * <p>Usually the connection {@linkplain HiddenTriggers does not know them}. Otherwise they are
+ * dropped at the first write to their table and re-created from their own text before the commit,
+ * each in its place in the schema table, because SQLite fires triggers in that order, ours among
+ * them. The schema cookie is put back: applications do not even parse the schema again, and a crash
+ * rolls it all back (docs/internals/sqlite.md#triggers-of-the-application).
  */
 public final class TriggerSuspension {
   private static final Logger log = LoggerFactory.getLogger(TriggerSuspension.class);
@@ -54,9 +58,13 @@ public final class TriggerSuspension {
 
   private final DeleteFlags flags;
   private final LocalFollower local;
+  private final HiddenTriggers hidden;
+  private final Supplier<DatabaseSchema> schema;
   private boolean changed;
 
-  TriggerSuspension(Connection connection, InstantSource clock) {
+  TriggerSuspension(Connection connection, InstantSource clock, Supplier<DatabaseSchema> schema) {
+    this.hidden = HiddenTriggers.on(connection);
+    this.schema = schema;
     this.flags = new DeleteFlags(connection);
     this.local = new LocalFollower(connection);
     this.connection = connection;
@@ -80,15 +88,21 @@ public final class TriggerSuspension {
     dropped.clear();
     pastIndex.clear();
     flags.reset();
+    hidden.transactionEnded();
     changed = false;
+  }
+
+  /** Enough for a table that only {@link #write} writes. */
+  void watch(TableSchema table) throws SQLException {
+    if (table.shadow().isPresent() || (!table.userTriggers().isEmpty() && keepsIndex(table))) {
+      flags.watch();
+    }
+    local.watch(table);
   }
 
   /** Drops the triggers of the table that must not run here, once per transaction. */
   public void suspend(TableSchema table) throws SQLException {
-    if (table.shadow().isPresent()) {
-      flags.watch();
-    }
-    local.watch(table);
+    watch(table);
     suspend(table.name(), table.userTriggers());
   }
 
@@ -147,6 +161,7 @@ public final class TriggerSuspension {
         return pastIndex(table, write, missing.get(), true);
       }
     }
+    hideOrDrop(table);
     try {
       return write.run();
     } catch (SQLException e) {
@@ -156,6 +171,27 @@ public final class TriggerSuspension {
       }
       return pastIndex(table, write, e, lasting);
     }
+  }
+
+  /**
+   * After a drop SQLite parses the whole schema again, which can cost many times a small commit.
+   */
+  private void hideOrDrop(TableSchema table) throws SQLException {
+    if (tables.contains(table.name())
+        || suspended(table).findAny().isEmpty()
+        || hidden.areHidden()) {
+      return;
+    }
+    if (!hidden.hide(
+        schema.get().tables().values().stream()
+            .flatMap(TriggerSuspension::suspended)
+            .map(UserTrigger::name))) {
+      suspend(table);
+    }
+  }
+
+  private static Stream<UserTrigger> suspended(TableSchema table) {
+    return table.userTriggers().stream().filter(it -> !it.runsOnReplicas());
   }
 
   /** A write to an FTS5 index without its tokenizer would make the whole transaction fail. */
@@ -194,6 +230,7 @@ public final class TriggerSuspension {
    */
   private int pastIndex(TableSchema table, RowWrite write, SQLException refusal, boolean lasting)
       throws SQLException {
+    suspend(table);
     List<UserTrigger> kept =
         table.userTriggers().stream().filter(UserTrigger::runsOnReplicas).toList();
     int before = dropped.size();

@@ -14,6 +14,7 @@ import dev.marmot.sqlite.file.bookkeeping.SetBackCheck;
 import dev.marmot.sqlite.file.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.file.bookkeeping.StoredReferences;
 import dev.marmot.sqlite.file.db.LargeValues;
+import dev.marmot.sqlite.file.db.OutgrownStatistics;
 import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.db.Statements;
 import dev.marmot.sqlite.file.db.Waiting;
@@ -57,6 +58,7 @@ public final class WriteSide implements AutoCloseable {
   private final Outlook outlook;
   private final TriggerSuspension triggers;
   private final Query newestSeq;
+  private final OutgrownStatistics statistics;
   private final Query trimLog;
   private final Query pendingSchema;
 
@@ -90,7 +92,7 @@ public final class WriteSide implements AutoCloseable {
       StoreOptions options)
       throws SQLException {
     this.connection = connection;
-    this.triggers = new TriggerSuspension(connection, options.clock());
+    this.triggers = new TriggerSuspension(connection, options.clock(), () -> tables().schema());
     this.tracker =
         SchemaTracker.open(
             connection,
@@ -119,6 +121,7 @@ public final class WriteSide implements AutoCloseable {
     this.outlook = new Outlook(connection, kept, tracker::tables, merging::mirrorPhase);
     this.newestSeq =
         new Query(connection, "SELECT ifnull(max(seq),0) FROM main.__marmot_change_log");
+    this.statistics = new OutgrownStatistics(connection);
     this.trimLog =
         new Query(connection, "DELETE FROM main.__marmot_change_log WHERE seq<=?1 AND seq<?2");
     this.pendingSchema = new Query(connection, SchemaMemory.ANY_PENDING);
@@ -338,6 +341,7 @@ public final class WriteSide implements AutoCloseable {
     for (int locks = 1; migration == null; locks++) {
       refresh();
       long logged = newestSeq.number(0);
+      statistics.check(logged);
       if (!later) {
         seqFloor = Math.max(seqFloor, pending.readAhead(tracker, applied, logged));
         merging.scanAhead(logged, PendingKeys.FEW_ROWS);

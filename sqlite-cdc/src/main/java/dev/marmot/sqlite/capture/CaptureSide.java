@@ -15,6 +15,7 @@ import dev.marmot.sqlite.file.bookkeeping.ChangeLog;
 import dev.marmot.sqlite.file.bookkeeping.SchemaTracker;
 import dev.marmot.sqlite.file.bookkeeping.SetBackCheck;
 import dev.marmot.sqlite.file.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.file.db.OutgrownStatistics;
 import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.db.Waiting;
 import dev.marmot.sqlite.file.ddl.state.UncertainTable;
@@ -69,6 +70,7 @@ public final class CaptureSide implements AutoCloseable {
   private final OutgoingSchema schema;
   private final SetBackCheck setBack;
   private final Query newestSeq;
+  private final OutgrownStatistics statistics;
   private final Query mark;
 
   private final PrimaryKeyState keys;
@@ -126,6 +128,7 @@ public final class CaptureSide implements AutoCloseable {
     this.keptAway = new KeptAway(connection);
     this.namedKeys = options.bound(NAMED_KEYS);
     this.newestSeq = new Query(connection, "SELECT max(seq) FROM main.__marmot_change_log");
+    this.statistics = new OutgrownStatistics(connection);
     this.mark = ChangeLog.mark(connection);
     this.uncertain = UncertainTable.any(connection);
     this.setBack = new SetBackCheck(connection, memory);
@@ -216,6 +219,7 @@ public final class CaptureSide implements AutoCloseable {
       throws SQLException {
     Optional<CapturedChanges> captured = laterParts.after(afterSeq);
     if (captured.isEmpty()) {
+      statistics.check(newest);
       captured = readConsistently(afterSeq, limits, state, false);
       captured = large ? readAllParts(afterSeq, limits, state) : captured;
     }

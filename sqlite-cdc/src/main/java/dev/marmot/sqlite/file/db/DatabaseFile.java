@@ -82,6 +82,7 @@ public final class DatabaseFile {
     if (readOnly) {
       config.setReadOnly(true);
     }
+    config.setGetGeneratedKeys(false); // a query after each insert
     config.setBusyTimeout((int) busyTimeout.toMillis());
     // A URI, because the driver takes what follows a question mark in a plain path for settings.
     String uri = "file:" + path.toUri().getRawPath();

@@ -45,14 +45,14 @@ public final class Query implements AutoCloseable {
     this.connection = connection;
     this.sql = sql;
     this.db = ((SQLiteConnection) connection).getDatabase();
-    prepared = (CoreStatement) connection.prepareStatement(sql);
+    prepared = (CoreStatement) StatementCount.prepare(connection, sql);
   }
 
   private CoreStatement statement() throws SQLException {
     StatementCount.add();
     CoreStatement statement = prepared;
     if (statement == null) {
-      statement = (CoreStatement) connection.prepareStatement(sql);
+      statement = (CoreStatement) StatementCount.prepare(connection, sql);
       prepared = statement;
     }
     return statement;

@@ -1,9 +1,9 @@
 package dev.marmot.sqlite.file.db;
 
 import java.sql.Connection;
+import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.Optional;
 
 /** Statements without parameters that are run once. Pure functions of a connection. */
@@ -11,10 +11,14 @@ public final class Statements {
   private Statements() {}
 
   public static void execute(Connection connection, String sql) throws SQLException {
-    StatementCount.add();
-    try (Statement statement = connection.createStatement()) {
-      statement.execute(sql);
+    try (PreparedStatement statement = prepare(connection, sql)) {
+      statement.execute();
     }
+  }
+
+  private static PreparedStatement prepare(Connection connection, String sql) throws SQLException {
+    StatementCount.add();
+    return StatementCount.prepare(connection, sql);
   }
 
   /** What one node accepted, all nodes store: the checks were made where the row was written. */
@@ -32,18 +36,16 @@ public final class Statements {
 
   /** The first column of the first row; 0 when there is none, or it is NULL. */
   public static long number(Connection connection, String sql) throws SQLException {
-    StatementCount.add();
-    try (Statement statement = connection.createStatement();
-        ResultSet rows = statement.executeQuery(sql)) {
+    try (PreparedStatement statement = prepare(connection, sql);
+        ResultSet rows = statement.executeQuery()) {
       return rows.next() ? rows.getLong(1) : 0;
     }
   }
 
   /** The first column of the first row; empty when there is none, or it is NULL. */
   public static Optional<String> text(Connection connection, String sql) throws SQLException {
-    StatementCount.add();
-    try (Statement statement = connection.createStatement();
-        ResultSet rows = statement.executeQuery(sql)) {
+    try (PreparedStatement statement = prepare(connection, sql);
+        ResultSet rows = statement.executeQuery()) {
       return rows.next() ? Optional.ofNullable(rows.getString(1)) : Optional.empty();
     }
   }

@@ -46,7 +46,9 @@ public final class HeldRows implements AutoCloseable {
         new Query(
             connection,
             COLUMNS + " FROM main.__marmot_held WHERE rowid<?1 ORDER BY rowid DESC LIMIT ?2");
-    refused = new Query(connection, "SELECT 1 FROM main.__marmot_held WHERE tbl=?1 AND reason<>?2");
+    refused =
+        new Query(
+            connection, "SELECT 1 FROM main.__marmot_held WHERE unlikely(tbl=?1) AND reason<>?2");
     waiting =
         new Query(
             connection,
@@ -82,7 +84,9 @@ public final class HeldRows implements AutoCloseable {
   public static void forEachWaiting(Connection connection, String table, Consumer<RowImage> visitor)
       throws SQLException {
     try (Query query =
-        new Query(connection, "SELECT image FROM main.__marmot_held WHERE tbl=?1 AND reason=?2")) {
+        new Query(
+            connection,
+            "SELECT image FROM main.__marmot_held WHERE unlikely(tbl=?1) AND reason=?2")) {
       query
           .bind(1, Sql.fold(table))
           .bind(2, Held.WAITING)

@@ -87,7 +87,7 @@ public final class KeptImages {
     }
     for (MigratedTable table : renamed) {
       for (String kept : ALL) {
-        bound("DELETE FROM main.__marmot_" + kept + " WHERE tbl=?1", away(table));
+        bound("DELETE FROM main.__marmot_" + kept + " WHERE unlikely(tbl=?1)", away(table));
       }
     }
   }
@@ -128,7 +128,10 @@ public final class KeptImages {
 
   private void rename(String from, String to) throws SQLException {
     for (String kept : ALL) {
-      bound("UPDATE OR REPLACE main.__marmot_" + kept + " SET tbl=?2 WHERE tbl=?1", from, to);
+      bound(
+          "UPDATE OR REPLACE main.__marmot_" + kept + " SET tbl=?2 WHERE unlikely(tbl=?1)",
+          from,
+          to);
     }
   }
 

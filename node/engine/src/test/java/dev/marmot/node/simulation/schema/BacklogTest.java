@@ -1,10 +1,12 @@
 package dev.marmot.node.simulation.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import dev.marmot.sqlite.file.db.StatementCount;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -50,6 +52,42 @@ final class BacklogTest {
 
       assertThat(cluster.converged(List.of("job", "note"))).hasSize(2);
       assertThat(cluster.node(2).applier().rows()).isLessThan(ROWS / 20);
+    }
+  }
+
+  @Test
+  void importIntoATableThatWasAnalyzedWithOneRow_isReadByKey() throws SQLException {
+    String schema =
+        """
+        CREATE TABLE job(id TEXT PRIMARY KEY, payload); INSERT INTO job VALUES('first', 0);
+        CREATE TABLE note(id INTEGER PRIMARY KEY, body); INSERT INTO note VALUES(1, 'stays small');
+        ANALYZE""";
+    List<String> plans = new ArrayList<>();
+    try (MergingCluster cluster =
+        new MergingCluster(
+            directory, schema, new Random(1), node -> node.withKeyBlocks().merging(true))) {
+      StatementCount.listen(
+          (connection, sql) -> {
+            if (sql.startsWith("SELECT") && sql.contains("CROSS JOIN main.\"job\"")) {
+              plans.add(
+                  assertDoesNotThrow(() -> Shop.read(connection, "EXPLAIN QUERY PLAN " + sql))
+                      .toString());
+            }
+          });
+      for (int i = 0; i < 2; i++) {
+        Shop.execute(
+            cluster.file(1),
+            "WITH n(i) AS (SELECT 1 UNION ALL SELECT i+1 FROM n LIMIT 1000) INSERT INTO job SELECT hex(randomblob(8)), i FROM n");
+        cluster.rest();
+      }
+
+      assertThat(plans).isNotEmpty().noneMatch(plan -> plan.contains("SCAN"));
+      for (int id = 1; id <= 3; id++) {
+        assertThat(Shop.read(cluster.file(id), "SELECT tbl, stat FROM sqlite_stat1"))
+            .containsExactly(List.of("note", "1"));
+      }
+    } finally {
+      StatementCount.listen((_, _) -> {});
     }
   }
 

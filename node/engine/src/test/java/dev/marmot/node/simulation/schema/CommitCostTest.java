@@ -118,6 +118,29 @@ final class CommitCostTest {
   }
 
   @Test
+  void triggerOfTheApplication_isNotDroppedForEachCommit() throws SQLException {
+    application.run(
+        "CREATE TRIGGER mark AFTER INSERT ON t BEGIN UPDATE t SET n=n+1 WHERE id=new.id; END");
+    for (int i = 0; i < 2; i++) {
+      var unused = replicate("INSERT INTO t(n) VALUES(100)");
+    }
+    List<String> compiled = new ArrayList<>();
+    StatementCount.listen((_, sql) -> compiled.add(sql));
+    try {
+      var unused = replicate("INSERT INTO t(n) VALUES(200)");
+    } finally {
+      StatementCount.listen((_, _) -> {});
+    }
+
+    assertThat(compiled)
+        .noneMatch(sql -> sql.contains("TRIGGER") || sql.contains("writable_schema"));
+    try (SqlFile other = new SqlFile(directory.resolve("n2.db"))) {
+      assertThat(other.query("SELECT count(*) FROM t WHERE n=201"))
+          .containsExactly(String.valueOf(COMMITS));
+    }
+  }
+
+  @Test
   void step_withoutACommit_runsNoStatement() throws SQLException {
     Origin origin = nodes.get(0).origin();
     assertThat(statements(() -> origin.step(now += 10, false))).isZero();

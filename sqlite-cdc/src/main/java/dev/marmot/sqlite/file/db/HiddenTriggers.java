@@ -1,0 +1,105 @@
+package dev.marmot.sqlite.file.db;
+
+import dev.marmot.sqlite.schema.Sql;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Has one connection parse the schema without some triggers, which the file keeps
+ * (docs/internals/sqlite.md#triggers-of-the-application). Confined to the thread of that
+ * connection.
+ */
+public final class HiddenTriggers {
+  /**
+   * Only the schema without the triggers has this view, and SQLite may parse it again at any time.
+   */
+  private static final String PROOF = "__marmot__hiding";
+
+  private static final Pattern KEEPS_SCHEMA =
+      Pattern.compile(
+          "(?i)\\s*(SELECT|WITH|INSERT|REPLACE|UPDATE|DELETE|PRAGMA|BEGIN|COMMIT|ROLLBACK|SAVEPOINT|RELEASE)\\b");
+
+  private final Connection connection;
+  private @Nullable Query proof;
+  private boolean schemaChanged;
+
+  private HiddenTriggers(Connection connection) {
+    this.connection = connection;
+  }
+
+  /** Call once for a connection from {@link DatabaseFile}. */
+  public static HiddenTriggers on(Connection connection) {
+    HiddenTriggers hidden = new HiddenTriggers(connection);
+    ((FileConnection) connection).hidden = hidden;
+    return hidden;
+  }
+
+  /** Whether the next statement runs without them. */
+  public boolean areHidden() throws SQLException {
+    return proof != null && proof.number(0) != 0;
+  }
+
+  /** Call when a transaction is over. */
+  public void transactionEnded() {
+    schemaChanged = false;
+  }
+
+  /**
+   * Call in a write transaction. Returns false if that may have changed the schema, since SQLite
+   * would forget to undo this in memory.
+   */
+  public boolean hide(Stream<String> names) throws SQLException {
+    if (schemaChanged) {
+      return false;
+    }
+    Statements.execute(connection, "SAVEPOINT " + PROOF);
+    try {
+      if (proof == null) {
+        proof = new Query(connection, "SELECT 1 FROM pragma_table_info('" + PROOF + "','main')");
+      }
+      Statements.execute(connection, "PRAGMA writable_schema=ON");
+      Statements.execute(
+          connection,
+          names
+              .map(Sql::literal)
+              .collect(
+                  Collectors.joining(
+                      ",",
+                      "DELETE FROM main.sqlite_schema WHERE type='trigger' AND name IN (",
+                      ")")));
+      Statements.execute(
+          connection,
+          "INSERT INTO main.sqlite_schema VALUES('view','%1$s','%1$s',0,'CREATE VIEW %1$s AS SELECT 1')"
+              .formatted(PROOF));
+      Statements.execute(connection, "PRAGMA writable_schema=RESET");
+      Statements.execute(connection, "SELECT 1 FROM main." + PROOF);
+      return true;
+    } finally {
+      Statements.execute(connection, "PRAGMA writable_schema=OFF");
+      Statements.execute(connection, "ROLLBACK TO " + PROOF);
+      Statements.execute(connection, "RELEASE " + PROOF);
+    }
+  }
+
+  /** Call before a statement is compiled. */
+  void before(String sql) throws SQLException {
+    if (!KEEPS_SCHEMA.matcher(sql).lookingAt()) {
+      reveal();
+    }
+  }
+
+  /** A change of the schema that overlooked a trigger would leave it behind, or create it twice. */
+  void reveal() throws SQLException {
+    schemaChanged = true;
+    if (proof != null) {
+      Statements.flushVirtualTables(connection);
+      Statements.execute(connection, "PRAGMA writable_schema=RESET");
+      proof.close();
+      proof = null;
+    }
+  }
+}
