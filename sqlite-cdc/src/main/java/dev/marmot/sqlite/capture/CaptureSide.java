@@ -86,6 +86,7 @@ public final class CaptureSide implements AutoCloseable {
 
   private volatile long seqFloor;
 
+  private volatile boolean hasUnsupported;
   private volatile boolean sendsDocuments;
   private volatile BooleanSupplier writesAlone = () -> false;
   private long newestVersion = -1;
@@ -151,6 +152,11 @@ public final class CaptureSide implements AutoCloseable {
     return Map.copyOf(withoutKey);
   }
 
+  /** Whether the last look at the log has met a table that cannot replicate. Thread-safe. */
+  public boolean hasUnsupported() {
+    return hasUnsupported;
+  }
+
   /** See {@link KeyOwnerships#overruns}. Thread-safe. */
   public Map<String, Long> overruns() {
     return ownerships.overruns();
@@ -202,6 +208,7 @@ public final class CaptureSide implements AutoCloseable {
       if (!tracker.current()) {
         tracker.refresh(seqFloor);
       }
+      hasUnsupported = !tracker.tables().schema().unsupported().isEmpty();
       if (documents.isNeeded()) {
         beginLogged();
         endLogged();

@@ -141,4 +141,24 @@ class AcknowledgedWritesTest {
     assertThat(post("INSERT INTO coupon VALUES('a')").statusCode()).isEqualTo(200);
     assertThat(post("UPDATE coupon SET code='b' WHERE code IS NULL").statusCode()).isEqualTo(200);
   }
+
+  @Test
+  void writeToATableThatCannotReplicate_isNotAcknowledged() throws Exception {
+    start();
+    String tables =
+        "CREATE VIRTUAL TABLE words USING fts5(body, content=''); CREATE TABLE odd(rowid, oid, _rowid_)";
+    var unused = post(tables); // a new index has rows of its own
+
+    for (String write :
+        List.of(
+            "INSERT INTO odd VALUES(1, 2, 3)",
+            "UPDATE odd SET oid=4",
+            "DELETE FROM odd",
+            "INSERT INTO words(rowid, body) VALUES(1, 'a')")) {
+      HttpResponse<String> refused = post(write);
+      assertThat(refused.statusCode()).as(write).isEqualTo(503);
+      assertThat(refused.body()).contains("table " + (write.contains("odd") ? "odd" : "words"));
+      assertThat(post("INSERT INTO doc(body) VALUES('replicates')").statusCode()).isEqualTo(200);
+    }
+  }
 }

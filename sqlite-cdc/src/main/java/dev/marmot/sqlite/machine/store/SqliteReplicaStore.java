@@ -444,6 +444,20 @@ public final class SqliteReplicaStore implements ReplicaStore {
     return sides().capture().withoutKey();
   }
 
+  /** Whether the last capture has met a table that is not excluded and cannot replicate. */
+  public boolean hasUnsupported() {
+    return sides().capture().hasUnsupported();
+  }
+
+  /**
+   * A digest of the rows of each such table that has any.
+   *
+   * @param look whether it reads them all, or answers at once with what it has read last
+   */
+  public Map<String, Long> unsupportedRows(boolean look) {
+    return sides().status().unsupportedRows(look);
+  }
+
   /** The search for writes that no trigger has seen. */
   public MirrorComparison missedWrites() {
     return new MirrorComparison(file, options);

@@ -40,6 +40,7 @@ final class StatusSide implements AutoCloseable {
 
   private final FileWatch watch;
   private final KeylessRows keyless = new KeylessRows();
+  private final UnsupportedWrites unsupported = new UnsupportedWrites();
 
   StatusSide(Connection connection, SchemaReader reader, FileWatch watch) {
     this.connection = connection;
@@ -142,6 +143,13 @@ final class StatusSide implements AutoCloseable {
   /** See {@link KeylessRows#find}. */
   List<String> keylessRows(Map<String, Long> met) {
     return withSchema("look for rows without a key", (in, tables) -> keyless.find(in, tables, met));
+  }
+
+  /** See {@link UnsupportedWrites}. */
+  Map<String, Long> unsupportedRows(boolean look) {
+    return look
+        ? withSchema("read the tables that do not replicate", unsupported::look)
+        : unsupported.digests();
   }
 
   Map<String, String> digests() {

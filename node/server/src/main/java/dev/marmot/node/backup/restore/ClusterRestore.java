@@ -136,7 +136,7 @@ final class ClusterRestore {
     task.step("stopping the application");
     reply.addAllWarnings(node.applications().halt());
     takeOver();
-    WriteAccess.Receipt receipt = node.primaries().begin();
+    WriteAccess.Receipt receipt = node.primaries().beginOwn();
     Map<NodeId, ApplicationReport> servers = node.applications().reports();
     var unused = node.catchUp(servers.keySet(), task);
     if (undo && !state.getUndone().isEmpty()) {

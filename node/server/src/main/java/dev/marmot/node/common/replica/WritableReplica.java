@@ -58,6 +58,11 @@ public interface WritableReplica extends Replica {
    */
   Supplier<CompletableFuture<Long>> begin();
 
+  /** The same, and the result also fails if some of those writes cannot replicate. */
+  default Supplier<CompletableFuture<Long>> beginWhole() {
+    return begin();
+  }
+
   /** Why a handover would lose data. */
   default Optional<String> handoverObstacle() {
     return Optional.empty();

@@ -6,6 +6,7 @@ import dev.marmot.node.replication.Replicator;
 import dev.marmot.sqlite.file.db.WaitingClients;
 import dev.marmot.sqlite.machine.store.SqliteReplicaStore;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
@@ -33,6 +34,7 @@ final class Confirmations {
             store::stamp,
             receipt -> replicator.order(receipt).thenCompose(shareConflicts::apply),
             () -> replicator.state().position());
+    var unused = store.unsupportedRows(true); // what the first request begins with
   }
 
   void await(Supplier<Optional<CompletableFuture<?>>> leftOutRows) {
@@ -63,15 +65,49 @@ final class Confirmations {
   Supplier<CompletableFuture<Long>> begin() {
     BooleanSupplier receipt = replicator.receipt();
 
-    Map<String, Long> keyless = store.writesWithoutKey();
     return () -> {
       clients.add();
-      CompletableFuture<Long> confirmed =
-          flush(receipt).thenApply(position -> unlessKeyless(keyless, position));
+      CompletableFuture<Long> confirmed = flush(receipt);
 
       var unused = confirmed.whenComplete((position, failure) -> clients.remove(failure == null));
       return confirmed;
     };
+  }
+
+  /** The same, and fails if some of those commits stay on this node. */
+  Supplier<CompletableFuture<Long>> beginWhole() {
+    Supplier<CompletableFuture<Long>> confirm = begin();
+    Map<String, Long> keyless = store.writesWithoutKey();
+    Map<String, Long> unsupported = store.unsupportedRows(false);
+    return () ->
+        confirm.get().thenCompose(position -> unlessBehind(keyless, unsupported, position));
+  }
+
+  /** That reads the file, which the thread that ends a flush must not wait for. */
+  private CompletableFuture<Long> unlessBehind(
+      Map<String, Long> keyless, Map<String, Long> unsupported, long position) {
+    if (!store.hasUnsupported() && keyless.equals(store.writesWithoutKey())) {
+      return CompletableFuture.completedFuture(position);
+    }
+    return CompletableFuture.supplyAsync(
+        () -> {
+          checkKeys(keyless);
+          checkUnsupported(unsupported);
+          return position;
+        },
+        Thread::startVirtualThread);
+  }
+
+  private void checkUnsupported(Map<String, Long> before) {
+    Map<String, Long> now = store.unsupportedRows(true);
+    for (String table : store.schema().unreplicated()) {
+      if (!Objects.equals(before.get(table), now.get(table))) {
+        throw new ControlException(
+            Kind.FAILED,
+            "cannot replicate a write to table %s; `marmot status` says why: correct the table, or exclude it"
+                .formatted(table));
+      }
+    }
   }
 
   private CompletableFuture<Long> flush(BooleanSupplier receipt) {
@@ -86,7 +122,7 @@ final class Confirmations {
   }
 
   /** A trigger or a later statement may have given the row its key. */
-  private long unlessKeyless(Map<String, Long> before, long position) {
+  private void checkKeys(Map<String, Long> before) {
     store
         .writesWithoutKey()
         .forEach(
@@ -98,6 +134,5 @@ final class Confirmations {
                         .formatted(table));
               }
             });
-    return position;
   }
 }

@@ -263,6 +263,11 @@ public final class DatabaseReplica implements WritableReplica {
   }
 
   @Override
+  public Supplier<CompletableFuture<Long>> beginWhole() {
+    return confirmations.beginWhole();
+  }
+
+  @Override
   public void prepareHandover() {
     store.sync(); // after a power loss the file must still refuse
     store.schema().compareBeforeConfirming(); // a standby cannot send what a rebuild has left out

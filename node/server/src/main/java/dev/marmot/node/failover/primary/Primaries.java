@@ -386,6 +386,11 @@ public final class Primaries implements WriteAccess, AutoCloseable {
 
   @Override
   public Receipt begin() {
+    return replica.beginWhole()::get;
+  }
+
+  /** The same for Marmot's own writes, which rows that stay behind do not fail. */
+  public Receipt beginOwn() {
     return replica.begin()::get;
   }
 
