@@ -36,10 +36,12 @@ final class Catalog {
           statement.executeQuery(
               "SELECT type,name,tbl_name,ifnull(sql,'') FROM main.sqlite_schema ORDER BY rowid")) {
         while (rows.next()) {
+          String name = rows.getString(2);
+          // Marmot's triggers are most of the text.
           catalog.add(
               rows.getString(1),
               rows.getString(3),
-              new Entry(rows.getString(2), rows.getString(4)));
+              new Entry(name, Sql.isOwn(name) ? "" : rows.getString(4)));
         }
       }
       try (ResultSet rows =

@@ -20,20 +20,22 @@ import java.util.regex.Pattern;
  * Reads which tables of a file replicate, and how. Thread-safe; the connection is its caller's, in
  * a transaction or not. A table without hooks has the id 0.
  *
- * <p>It remembers the tables that it read, each with the texts that define it, because a change of
- * the schema seldom concerns more than one.
+ * <p>All readers remember the tables that were read, each with the texts that define it, because a
+ * change of the schema seldom concerns more than one.
  */
 public final class SchemaReader {
   private static final Pattern FUNCTION = Pattern.compile("[a-z_][a-z0-9_]*");
 
   /** Beside those of the file's tables, with and without the AUTOINCREMENT that Marmot adds. */
-  private static final int MOST_INDEPENDENT = 10_000;
+  private static final int MOST_KNOWN = 1_000;
 
-  /** Definitions that do not depend on SQLite's version, which is so in any file. */
+  /** The tables that definitions give, which is so in any file. */
+  private static final Map<List<Catalog.Entry>, TableSchema> KNOWN = new ConcurrentHashMap<>();
+
+  /** Those of these definitions that do not depend on SQLite's version. */
   private static final Set<List<Catalog.Entry>> INDEPENDENT = ConcurrentHashMap.newKeySet();
 
   private final TablePatterns excluded;
-  private final Map<String, Known> known = new ConcurrentHashMap<>();
 
   public SchemaReader() {
     this(TablePatterns.NONE);
@@ -93,7 +95,7 @@ public final class SchemaReader {
             catalog.hasKeyBlocks() ? KeyChecks.withoutGaps(connection, tables) : Set.of(),
             catalog.hasKeyBlocks());
     Map<String, TableSchema> documents = documents(connection, catalog, maintained, refused);
-    known.keySet().retainAll(new HashSet<>(catalog.userTables()));
+
     return new DatabaseSchema(
         Long.parseLong(pragma(connection, "schema_version")),
         pragma(connection, "encoding"),
@@ -102,24 +104,20 @@ public final class SchemaReader {
         refused);
   }
 
-  /**
-   * The table without its triggers. One without hooks is always read: whether it replicates depends
-   * on its rows, too.
-   */
-  private TableSchema table(String name, Catalog catalog, TableReader reader)
+  /** The table without its triggers. */
+  private static TableSchema table(String name, Catalog catalog, TableReader reader)
       throws SQLException, Refusal {
-    long id = catalog.hookId(name);
     List<Catalog.Entry> definition = catalog.definition(name);
-    Known before = known.get(name);
-    if (id > 0
-        && before != null
-        && before.table().id() == id
-        && before.definition().equals(definition)) {
-      return before.table();
+    TableSchema table = KNOWN.get(definition);
+    if (table == null) {
+      table = reader.read(name);
+      if (KNOWN.size() >= MOST_KNOWN + 2 * catalog.userTables().size()) {
+        KNOWN.clear();
+        INDEPENDENT.clear();
+      }
+      KNOWN.put(definition, table);
     }
-    TableSchema table = reader.read(name);
-    known.put(name, new Known(definition, table));
-    return table;
+    return table.withId(catalog.hookId(name));
   }
 
   /** Folded names of the virtual tables whose module this library does not have. */
@@ -152,9 +150,7 @@ public final class SchemaReader {
       if (!found.isEmpty()) {
         throw new Refusal(found.get(0).refusal());
       }
-      if (INDEPENDENT.size() >= MOST_INDEPENDENT + 2 * catalog.userTables().size()) {
-        INDEPENDENT.clear();
-      }
+
       INDEPENDENT.add(definition);
     }
   }
@@ -275,9 +271,6 @@ public final class SchemaReader {
     }
     return documents;
   }
-
-  /** A table as it was read, with the texts that it was read from. */
-  private record Known(List<Catalog.Entry> definition, TableSchema table) {}
 
   private static String pragma(Connection connection, String name) throws SQLException {
     try (Statement statement = connection.createStatement();

@@ -324,13 +324,14 @@ public final class Reading implements AutoCloseable {
     Set<Long> parked = new HashSet<>();
     parked(table, image -> parked.add(image.keyHash()));
     long[] inherited = inherited(table);
+    TableShape shape = table.shape();
     try (TableScan scan = new TableScan(connection, table)) {
       scan.forEach(
           (stored, rowHash) -> {
             if (!stored.key().contains(SqliteValue.Null.NULL)) {
               long hash = keys.keyHash(keys.encode(stored.key()));
-              if (!parked.contains(hash) && !isAmong(inherited, stored)) {
-                visitor.accept(stored.image(table.shape(), hash), rowHash);
+              if ((parked.isEmpty() || !parked.contains(hash)) && !isAmong(inherited, stored)) {
+                visitor.accept(stored.image(shape, hash), rowHash);
               }
             }
           });

@@ -9,8 +9,6 @@ import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.file.db.ValueBytes;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
-import java.io.ByteArrayOutputStream;
-import java.nio.ByteBuffer;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -18,15 +16,18 @@ import java.util.stream.IntStream;
 /**
  * Hash of the rows of one table: value by value, with storage class and bits. The columns outside
  * the key count in the order of their names, so that files whose columns stand in another order
- * compare. Immutable.
+ * compare. Confined to one thread.
  */
 public final class RowHash {
   private static final Hasher128 XXH3 = Hashing.xxh3_128();
 
-  private static final int TEXT = 3;
-  private static final int BLOB = 4;
+  private static final byte INTEGER = 1;
+  private static final byte REAL = 2;
+  private static final byte TEXT = 3;
+  private static final byte BLOB = 4;
 
   private final int[] order;
+  private final HashStream128 stream = stream();
 
   RowHash(TableSchema table) {
     List<String> columns = table.columns();
@@ -54,57 +55,44 @@ public final class RowHash {
     return IntStream.of(order).mapToObj(columns::get).toList();
   }
 
-  /** Adds a value to the hash of a row that is given in pieces. */
+  /** Adds a value to the hash of a row. */
   static void append(SqliteValue value, HashStream128 hash) {
-    if (value instanceof LargeValue large) {
+    if (value instanceof SqliteValue.Int integer) {
+      appendNumber(INTEGER, integer.value(), hash);
+    } else if (value instanceof SqliteValue.Text text) {
+      appendNumber(TEXT, text.bytes().length, hash);
+      hash.putBytes(text.bytes());
+    } else if (value instanceof SqliteValue.Real real) {
+      appendNumber(REAL, Double.doubleToRawLongBits(real.value()), hash);
+    } else if (value instanceof SqliteValue.Blob blob) {
+      appendNumber(BLOB, blob.bytes().length, hash);
+      hash.putBytes(blob.bytes());
+    } else if (value instanceof LargeValue large) {
       appendLength(large.text(), large.length(), hash);
       IntStream.range(0, large.pieces()).forEach(i -> hash.putBytes(ValueBytes.slice(large, i)));
-      return;
+    } else {
+      hash.putByte((byte) 0);
     }
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    append(value, out);
-    hash.putBytes(out.toByteArray());
   }
 
   /** Begins a value whose bytes follow. */
   static void appendLength(boolean text, long bytes, HashStream128 hash) {
-    hash.putBytes(eight(text ? TEXT : BLOB, bytes));
+    appendNumber(text ? TEXT : BLOB, bytes, hash);
+  }
+
+  /** Stored hashes have the highest byte first. */
+  private static void appendNumber(byte tag, long number, HashStream128 hash) {
+    hash.putByte(tag).putLong(Long.reverseBytes(number));
   }
 
   HashValue128 of(List<SqliteValue> key, List<SqliteValue> values) {
-    if (!LargeValue.among(values).isEmpty()) {
-      HashStream128 hash = stream();
-      key.forEach(value -> append(value, hash));
-      IntStream.of(order).forEach(column -> append(values.get(column), hash));
-      return hash.get();
-    }
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
-    for (SqliteValue value : key) {
-      append(value, out);
+    stream.reset();
+    for (int i = 0; i < key.size(); i++) {
+      append(key.get(i), stream);
     }
     for (int column : order) {
-      append(values.get(column), out);
+      append(values.get(column), stream);
     }
-    return XXH3.hashBytesTo128Bits(out.toByteArray());
-  }
-
-  private static void append(SqliteValue value, ByteArrayOutputStream out) {
-    if (value instanceof SqliteValue.Int integer) {
-      out.writeBytes(eight(1, integer.value()));
-    } else if (value instanceof SqliteValue.Real real) {
-      out.writeBytes(eight(2, Double.doubleToRawLongBits(real.value())));
-    } else if (value instanceof SqliteValue.Text text) {
-      out.writeBytes(eight(TEXT, text.bytes().length));
-      out.writeBytes(text.bytes());
-    } else if (value instanceof SqliteValue.Blob blob) {
-      out.writeBytes(eight(BLOB, blob.bytes().length));
-      out.writeBytes(blob.bytes());
-    } else {
-      out.write(0);
-    }
-  }
-
-  private static byte[] eight(int tag, long value) {
-    return ByteBuffer.allocate(9).put((byte) tag).putLong(value).array();
+    return stream.get();
   }
 }

@@ -67,17 +67,9 @@ record Layout(Header header, FileSchema named, Map<String, Table> tables, Set<St
    */
   record Column(String name, String affinity, boolean notNull) {}
 
-  /** A reader for each state of a file. They remember the tables that do not change. */
-  record Readers(SchemaReader then, SchemaReader now) {
-    Readers(TablePatterns excluded) {
-      this(new SchemaReader(excluded), new SchemaReader(excluded));
-    }
-  }
-
   /** Reads in the connection's transaction. */
-  static Layout read(Connection connection, SchemaReader reader, TablePatterns excluded)
-      throws SQLException {
-    DatabaseSchema schema = reader.read(connection);
+  static Layout read(Connection connection, TablePatterns excluded) throws SQLException {
+    DatabaseSchema schema = new SchemaReader(excluded).read(connection);
     FileSchema named = FileSchemaReader.read(connection, schema, excluded);
     Map<String, TableSchema> replicated = new HashMap<>();
     schema.tables().values().forEach(table -> replicated.put(Sql.fold(table.name()), table));

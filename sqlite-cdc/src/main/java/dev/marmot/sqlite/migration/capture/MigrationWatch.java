@@ -58,7 +58,7 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
   private final PinKeeper keeper;
   private final StoreOptions options;
   private final SchemaPace pace;
-  private final Layout.Readers readers;
+
   private final ApplicationTransactions application;
   private final RandomGenerator random = new SecureRandom();
 
@@ -89,7 +89,7 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
     this.hooks = hooks;
     this.memory = memory;
     this.options = options;
-    this.readers = new Layout.Readers(options.excluded());
+
     this.pace = options.schema().orElseThrow();
     this.application = ApplicationTransactions.of(connection);
     Statements.trustRows(connection);
@@ -399,7 +399,7 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
   private Recognised recognise(DifferingKeys differing) throws SQLException {
     Statements.execute(connection, "BEGIN");
     try (Recognition recognition =
-            new Recognition(known, pin.before(), connection, options, differing, readers);
+            new Recognition(known, pin.before(), connection, options, differing);
         MirrorTables mirror = mirror()) {
       Recognised found = recognition.run(mirror);
       Statements.execute(connection, "COMMIT");

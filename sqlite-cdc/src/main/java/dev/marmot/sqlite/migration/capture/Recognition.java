@@ -63,19 +63,18 @@ final class Recognition implements AutoCloseable {
       Optional<Connection> then,
       Connection now,
       StoreOptions options,
-      DifferingKeys differing,
-      Layout.Readers readers)
+      DifferingKeys differing)
       throws SQLException {
     this.known = known;
     this.then = then;
     this.now = now;
     this.options = options;
     this.differing = differing;
-    this.present = Layout.read(now, readers.now(), options.excluded());
+    this.present = Layout.read(now, options.excluded());
     this.former =
         then.isEmpty()
             ? Optional.empty()
-            : Optional.of(Layout.read(then.get(), readers.then(), options.excluded()));
+            : Optional.of(Layout.read(then.get(), options.excluded()));
     this.stored = new StoredValues(now);
     this.recreated =
         options.keeps(SchemaRule.RECREATED_TRIGGERS_ARE_NOTICED)
@@ -91,14 +90,7 @@ final class Recognition implements AutoCloseable {
     KnownFile nothing =
         new KnownFile(new Header(0, 0, 0), FileSchema.EMPTY, FileSchema.EMPTY, Map.of(), List.of());
     try (DifferingKeys none = new DifferingKeys(file);
-        Recognition all =
-            new Recognition(
-                nothing,
-                Optional.empty(),
-                file,
-                options,
-                none,
-                new Layout.Readers(options.excluded()))) {
+        Recognition all = new Recognition(nothing, Optional.empty(), file, options, none)) {
       Recognised found = all.run();
       return found.known(found.schema(), found.schema(), List.of());
     }

@@ -57,14 +57,7 @@ public record TriedScript(FileSchema before, FileSchema after) {
       }
       unused = hooks.install(now, true, 0);
       try (DifferingKeys none = new DifferingKeys(now);
-          Recognition changed =
-              new Recognition(
-                  before,
-                  Optional.of(then),
-                  now,
-                  options,
-                  none,
-                  new Layout.Readers(options.excluded()))) {
+          Recognition changed = new Recognition(before, Optional.of(then), now, options, none)) {
         return new TriedScript(before.schema(), changed.run().schema());
       }
     } finally {
