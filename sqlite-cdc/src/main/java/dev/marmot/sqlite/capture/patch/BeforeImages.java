@@ -28,7 +28,8 @@ import org.slf4j.LoggerFactory;
 public final class BeforeImages implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(BeforeImages.class);
 
-  private static final long WRITERS_MATTER_NANOS = TimeUnit.MINUTES.toNanos(10);
+  /** For so long after another node's row, the next one is likely to take the write lock anyway. */
+  private static final long WRITERS_MATTER_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   /** A split transaction's rows are followed through so many later rows of the change log. */
   private static final int MOVES_AHEAD = 100_000;

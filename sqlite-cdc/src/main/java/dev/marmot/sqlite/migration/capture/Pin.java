@@ -38,8 +38,11 @@ public final class Pin implements AutoCloseable {
 
   private static final Duration RESTART = Duration.ofMillis(20);
 
-  /** After so many waits for a restart that no reader has spoilt, the write lock is taken. */
-  private static final int MOST_MISSED = 2;
+  /**
+   * After so many waits for a restart that no reader has spoilt, the write lock is taken. That can
+   * fail a transaction that has begun with a read.
+   */
+  private static final int MOST_MISSED = 4;
 
   /** SQLite's busy handler looks every 100 ms at least. */
   private static final long ASIDE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
