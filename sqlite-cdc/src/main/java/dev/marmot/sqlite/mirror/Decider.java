@@ -467,9 +467,14 @@ public final class Decider {
     if (first.isPresent()) {
       gone.flatMap(locator::successor).ifPresent(it -> mergeValues(insert, it));
       draft.displace(change, window.originOf(first.get()), first.map(Conflict::absorbing));
-    } else if (gone.filter(history::isRemoved).isPresent() || locator.isForgotten(left.sent())) {
+    } else if (gone.filter(history::isRemoved).isPresent()
+        || locator.isForgotten(left.sent())
+        || (gone.isEmpty() && history.isBackElsewhere(left.sent()))) {
       draft.displace(change, 0, Optional.empty());
     } else if (left.effect() == Effect.DROPPED) {
+      if (gone.isEmpty()) {
+        draft.overwritten(change, left.sent());
+      }
       lostDelete(left.sent(), window.originOf(left.sent()), origin());
     }
     return checked(change);

@@ -39,6 +39,7 @@ public final class Draft {
   private final Map<Change, RowImage> survivors;
   private final Map<Change, Conflict> notUndone;
   private final Map<Change, RowEvent> departures;
+  private final Map<Change, RowImage> overwrittenKeys;
   private final Map<Change, Edit> inserts;
   private final Map<Long, RowImage> dropped;
 
@@ -77,6 +78,7 @@ public final class Draft {
     this.survivors = scratch.map();
     this.notUndone = scratch.map();
     this.departures = scratch.map();
+    this.overwrittenKeys = scratch.map();
     this.inserts = scratch.map();
     this.dropped = scratch.map();
     this.droppedParents = scratch.set();
@@ -235,6 +237,15 @@ public final class Draft {
 
   Optional<RowEvent> departure(Change change) {
     return Optional.ofNullable(departures.get(change));
+  }
+
+  /** The same where a plain write has put another row under that key, which leaves no event. */
+  void overwritten(Change change, RowImage formerKey) {
+    overwrittenKeys.put(change, formerKey.keyOnly());
+  }
+
+  Optional<RowImage> overwrittenKey(Change change) {
+    return Optional.ofNullable(overwrittenKeys.get(change));
   }
 
   /** The change is this insert of an application. */

@@ -342,6 +342,17 @@ public final class RowHistory {
     return grave.under(grave.key(), Long.reverse(grave.keyHash()));
   }
 
+  /** Stands for the key of a row that a plain write has overwritten. */
+  private static RowImage overwritten(RowImage key) {
+    return key.keyOnly().under(key.key(), Long.reverse(~key.keyHash()));
+  }
+
+  /** Whether such a row is back under another key, and the origin had not seen that. */
+  boolean isBackElsewhere(RowImage key) {
+    return log.leaving(overwritten(key).keyHash(), shown(key)).stream()
+        .anyMatch(it -> it.file() != changes.file() && successor(it).isPresent());
+  }
+
   /** Stands between two keys of a row, so that rows can exchange their keys. */
   private static RowImage transit(RowImage former) {
     return former.under(former.key(), ~former.keyHash());
@@ -460,8 +471,11 @@ public final class RowHistory {
       RowImage former = change.former();
       RowImage row = change.row();
       Optional<RowEvent> delete = draft.departure(change).filter(it -> !row.tombstone());
+      Optional<RowImage> overwritten = draft.overwrittenKey(change).filter(it -> !row.tombstone());
       if (delete.isPresent()) {
         arrivals.add(new Arrival(change, grave(last(delete.get()))));
+      } else if (overwritten.isPresent()) {
+        arrivals.add(new Arrival(change, overwritten(overwritten.get())));
       } else if (Change.moves(former, row) && fit.formerly(row).isPresent()) {
         addChange(change, former, transit(former));
         arrivals.add(new Arrival(change, transit(former)));

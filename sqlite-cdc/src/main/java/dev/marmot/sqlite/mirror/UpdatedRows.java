@@ -49,6 +49,7 @@ record UpdatedRows(MergeTarget target, Draft draft, RowHistory history, Applying
   /** The write would double a row that has left the key, or remove an old one that has got it. */
   private boolean meetsChangedKey(RowImage update, RowImage ordered) {
     return history.hasHadOtherKey(ordered)
+        || history.isBackElsewhere(update)
         || history
             .departure(update)
             .flatMap(history::successor)
