@@ -5,6 +5,7 @@ import dev.marmot.sqlite.apply.local.LocalFollower;
 import dev.marmot.sqlite.file.db.HiddenTriggers;
 import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.db.SqliteError;
+import dev.marmot.sqlite.file.db.SqliteReplicationException;
 import dev.marmot.sqlite.file.db.Statements;
 import dev.marmot.sqlite.file.document.DeleteFlags;
 import dev.marmot.sqlite.schema.DatabaseSchema;
@@ -176,18 +177,23 @@ public final class TriggerSuspension {
   /**
    * After a drop SQLite parses the whole schema again, which can cost many times a small commit.
    */
-  private void hideOrDrop(TableSchema table) throws SQLException {
-    if (tables.contains(table.name())
-        || suspended(table).findAny().isEmpty()
-        || hidden.areHidden()) {
-      return;
+  private void hideOrDrop(TableSchema table) {
+    try {
+      if (!tables.contains(table.name())
+          && suspended(table).findAny().isPresent()
+          && !hidden.areHidden()
+          && !hidden.hide(allSuspended())) {
+        suspend(table);
+      }
+    } catch (SQLException e) { // it must not pass for a refusal of the row
+      throw SqliteReplicationException.cannot("suspend the triggers of table " + table.name(), e);
     }
-    if (!hidden.hide(
-        schema.get().tables().values().stream()
-            .flatMap(TriggerSuspension::suspended)
-            .map(UserTrigger::name))) {
-      suspend(table);
-    }
+  }
+
+  private Stream<String> allSuspended() {
+    return schema.get().tables().values().stream()
+        .flatMap(TriggerSuspension::suspended)
+        .map(UserTrigger::name);
   }
 
   private static Stream<UserTrigger> suspended(TableSchema table) {

@@ -49,40 +49,34 @@ public final class HiddenTriggers {
   }
 
   /**
-   * Call in a write transaction. Returns false if that may have changed the schema, since SQLite
-   * would forget to undo this in memory.
+   * Call in a write transaction, and roll that back after an exception. Returns false if that may
+   * have changed the schema, since SQLite would forget to undo this in memory.
    */
   public boolean hide(Stream<String> names) throws SQLException {
     if (schemaChanged) {
       return false;
     }
+    if (proof == null) {
+      proof = new Query(connection, "SELECT 1 FROM pragma_table_info('" + PROOF + "','main')");
+    }
+    String listed = names.map(Sql::literal).collect(Collectors.joining(","));
     Statements.execute(connection, "SAVEPOINT " + PROOF);
+    Statements.execute(connection, "PRAGMA writable_schema=ON");
     try {
-      if (proof == null) {
-        proof = new Query(connection, "SELECT 1 FROM pragma_table_info('" + PROOF + "','main')");
-      }
-      Statements.execute(connection, "PRAGMA writable_schema=ON");
       Statements.execute(
           connection,
-          names
-              .map(Sql::literal)
-              .collect(
-                  Collectors.joining(
-                      ",",
-                      "DELETE FROM main.sqlite_schema WHERE type='trigger' AND name IN (",
-                      ")")));
+          "DELETE FROM main.sqlite_schema WHERE type='trigger' AND name IN (" + listed + ")");
       Statements.execute(
           connection,
           "INSERT INTO main.sqlite_schema VALUES('view','%1$s','%1$s',0,'CREATE VIEW %1$s AS SELECT 1')"
               .formatted(PROOF));
-      Statements.execute(connection, "PRAGMA writable_schema=RESET");
-      Statements.execute(connection, "SELECT 1 FROM main." + PROOF);
-      return true;
     } finally {
-      Statements.execute(connection, "PRAGMA writable_schema=OFF");
-      Statements.execute(connection, "ROLLBACK TO " + PROOF);
-      Statements.execute(connection, "RELEASE " + PROOF);
+      Statements.execute(connection, "PRAGMA writable_schema=RESET");
     }
+    Statements.execute(connection, "SELECT 1 FROM main." + PROOF);
+    Statements.execute(connection, "ROLLBACK TO " + PROOF);
+    Statements.execute(connection, "RELEASE " + PROOF);
+    return true;
   }
 
   /** Call before a statement is compiled. */

@@ -5,6 +5,8 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.sqlite.SQLiteConnection;
 
 /**
@@ -12,6 +14,8 @@ import org.sqlite.SQLiteConnection;
  * (docs/internals/sqlite.md#statistics). Confined to the thread of that connection.
  */
 public final class OutgrownStatistics {
+  private static final Logger log = LoggerFactory.getLogger(OutgrownStatistics.class);
+
   /** From so many rows on, no statistics make a query of Marmot's read a whole table. */
   public static final int TRUSTED_ROWS = 100;
 
@@ -51,7 +55,7 @@ public final class OutgrownStatistics {
         != 0;
   }
 
-  /** False if the application holds the write lock, or has just dropped a table. */
+  /** False if that is not possible now, as while the application holds the write lock. */
   private boolean correct() throws SQLException {
     List<String> tiny = new ArrayList<>();
     try (Query tables = new Query(connection, TINY)) {
@@ -66,10 +70,8 @@ public final class OutgrownStatistics {
         }
       }
     } catch (SQLException e) {
-      if (SqliteError.isBusy(e) || SqliteError.isStatementFault(e)) {
-        return false;
-      }
-      throw e;
+      log.atDebug().setCause(e).log("statistics not corrected"); // replication is only slower
+      return false;
     }
     State now = new State(Statements.number(connection, "PRAGMA main.schema_version"), tiny);
     if (!now.equals(loaded)) {
