@@ -95,9 +95,10 @@ final class QueryPlans implements AutoCloseable {
         execute(copy, "ATTACH ':memory:' AS " + name);
       }
       String objects =
-          "SELECT sql FROM %1$s.sqlite_schema WHERE type<>'trigger' AND sql NOT NULL AND name NOT GLOB 'sqlite_*'"
-              + " ORDER BY type<>'table', rootpage>0";
-      for (String sql : column(from, objects.formatted(name))) {
+          ("SELECT sql FROM %1$s.sqlite_schema WHERE type<>'trigger' AND sql NOT NULL AND name NOT GLOB 'sqlite_*'"
+                  + " ORDER BY type<>'table', rootpage>0")
+              .formatted(name);
+      for (String sql : column(from, objects)) {
         execute(copy, CREATE.matcher(sql).replaceFirst("$0IF NOT EXISTS " + name + "."));
       }
       execute(
