@@ -440,6 +440,14 @@ final class KeyHistory {
     return insert > covered(maxSeq);
   }
 
+  /**
+   * False if the newest write is known to have kept the key. Triggers that log no time, as those of
+   * earlier formats, do not mark a key that is left either.
+   */
+  boolean mayBeLeft() {
+    return moved == update || writtenMillis == 0;
+  }
+
   /** Whether a row has left the key for another one after this change log row. */
   boolean wasLeftAfter(long seq) {
     return moved > seq;

@@ -235,11 +235,11 @@ final class PendingVersions {
    * there now. If that row is deleted, it is the same key where that has another row, else empty.
    * UPDATEs in flight count too, because a restart may have to capture them again.
    *
-   * @param vacant whether the file has no row under that key
+   * @param vacant whether the file has no row under that key, perhaps only during a migration
    */
   List<SqliteValue> newKey(LogView view, KeyHistory left, boolean vacant, EarlierRow earlier)
       throws SQLException {
-    List<SqliteValue> key = vacant ? nextKey(view, left, earlier) : List.of();
+    List<SqliteValue> key = vacant && left.mayBeLeft() ? nextKey(view, left, earlier) : List.of();
     if (!key.isEmpty() || !left.wasLeftAfter(applied)) {
       return key;
     }
