@@ -24,7 +24,7 @@ public final class ConflictKeys {
    * so the query visits each name that occurs at the position.
    */
   public static final String SAME =
-      "SELECT id FROM main.__marmot_conflict INDEXED BY __marmot_conflict_place WHERE position=?1 AND tbl IN ("
+      "SELECT id FROM main.__marmot_conflict WHERE unlikely(position=?1) AND tbl IN ("
           + "WITH RECURSIVE names(name) AS ("
           + "SELECT min(tbl) FROM main.__marmot_conflict WHERE position=?1 UNION ALL"
           + " SELECT (SELECT min(tbl) FROM main.__marmot_conflict WHERE position=?1 AND tbl>name)"

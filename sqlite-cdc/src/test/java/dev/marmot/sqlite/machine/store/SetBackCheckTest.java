@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -122,11 +123,13 @@ final class SetBackCheckTest extends WithReplicas {
     try (Connection plain = DriverManager.getConnection("jdbc:sqlite:" + directory + "/plain")) {
       Statements.execute(plain, SCHEMA);
       for (Connection file : List.of(plain, a.application)) {
-        Statements.execute(file, ROWS.formatted(1, 3));
-        Statements.execute(file, "backup to '" + directory + "/image.db'");
-        Statements.execute(file, ROWS.formatted(101, 150));
-        Statements.execute(file, "restore from '" + directory + "/image.db'");
-        Statements.execute(file, ROWS.formatted(201, 220));
+        try (Statement statement = file.createStatement()) {
+          statement.execute(ROWS.formatted(1, 3));
+          statement.execute("backup to '" + directory + "/image.db'");
+          statement.execute(ROWS.formatted(101, 150));
+          statement.execute("restore from '" + directory + "/image.db'");
+          statement.execute(ROWS.formatted(201, 220));
+        }
       }
       a.publish(b);
       assertThat(b.store.digests()).isEqualTo(b.digests(plain));
