@@ -190,10 +190,11 @@ public final class TriggerSuspension {
     }
   }
 
-  private Stream<String> allSuspended() {
+  private Set<String> allSuspended() {
     return schema.get().tables().values().stream()
         .flatMap(TriggerSuspension::suspended)
-        .map(UserTrigger::name);
+        .map(UserTrigger::name)
+        .collect(Collectors.toSet());
   }
 
   private static Stream<UserTrigger> suspended(TableSchema table) {

@@ -53,11 +53,6 @@ public final class Sql {
     return COLLATIONS.contains(fold(name));
   }
 
-  /** The text as a string literal. */
-  public static String literal(String text) {
-    return "'" + text.replace("'", "''") + "'";
-  }
-
   /** The name as a quoted identifier. */
   public static String quote(String name) {
     return '"' + name.replace("\"", "\"\"") + '"';

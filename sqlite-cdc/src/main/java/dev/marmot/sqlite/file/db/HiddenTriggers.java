@@ -1,11 +1,10 @@
 package dev.marmot.sqlite.file.db;
 
-import dev.marmot.sqlite.schema.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.Set;
+import java.util.StringJoiner;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,20 +51,27 @@ public final class HiddenTriggers {
    * Call in a write transaction, and roll that back after an exception. Returns false if that may
    * have changed the schema, since SQLite would forget to undo this in memory.
    */
-  public boolean hide(Stream<String> names) throws SQLException {
+  public boolean hide(Set<String> names) throws SQLException {
     if (schemaChanged) {
       return false;
     }
     if (proof == null) {
       proof = new Query(connection, "SELECT 1 FROM pragma_table_info('" + PROOF + "','main')");
     }
-    String listed = names.map(Sql::literal).collect(Collectors.joining(","));
+    StringJoiner places = new StringJoiner(",", "(", ")");
+    try (Query all =
+        new Query(connection, "SELECT rowid,name FROM main.sqlite_schema WHERE type='trigger'")) {
+      all.forEach(
+          row -> {
+            if (names.contains(row.text(1))) {
+              places.add(row.text(0));
+            }
+          });
+    }
     Statements.execute(connection, "SAVEPOINT " + PROOF);
     Statements.execute(connection, "PRAGMA writable_schema=ON");
     try {
-      Statements.execute(
-          connection,
-          "DELETE FROM main.sqlite_schema WHERE type='trigger' AND name IN (" + listed + ")");
+      Statements.execute(connection, "DELETE FROM main.sqlite_schema WHERE rowid IN " + places);
       Statements.execute(
           connection,
           "INSERT INTO main.sqlite_schema VALUES('view','%1$s','%1$s',0,'CREATE VIEW %1$s AS SELECT 1')"

@@ -9,7 +9,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
-import java.util.stream.Stream;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -41,7 +41,7 @@ final class HiddenTriggersTest {
     schema = Statements.text(application, SCHEMA).orElseThrow();
     hidden = HiddenTriggers.on(own);
     run(own, "BEGIN IMMEDIATE");
-    assertThat(hidden.hide(Stream.of("it's"))).isTrue();
+    assertThat(hidden.hide(Set.of("it's"))).isTrue();
     run(own, "COMMIT");
   }
 
@@ -95,7 +95,7 @@ final class HiddenTriggersTest {
       statement.executeUpdate("BEGIN IMMEDIATE; CREATE TEMP TABLE scratch(x)");
     }
 
-    assertThat(hidden.hide(Stream.of("it's"))).isFalse();
+    assertThat(hidden.hide(Set.of("it's"))).isFalse();
     assertThat(fired(own)).isEqualTo("hidden,shown");
   }
 }

@@ -1,8 +1,7 @@
 package dev.marmot.node.simulation.cluster;
 
-import dev.marmot.sqlite.file.db.OutgrownStatistics;
+import dev.marmot.sqlite.file.bookkeeping.OutgrownStatistics;
 import dev.marmot.sqlite.file.db.StatementCount;
-import dev.marmot.sqlite.schema.Sql;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.PreparedStatement;
@@ -143,7 +142,7 @@ final class QueryPlans implements AutoCloseable {
         SELECT %2$s, i.name, '%3$s' || (SELECT group_concat(iif(i."unique" AND last, ' 1', ' %4$s'), '') FROM
           (SELECT seqno=max(seqno) OVER () AS last FROM pragma_index_info(i.name, '%1$s')))
         FROM pragma_index_list(%2$s, '%1$s') AS i"""
-            .formatted(schema, Sql.literal(table), rows, equal));
+            .formatted(schema, "'" + table + "'", rows, equal));
   }
 
   private static List<String> column(Connection connection, String sql) throws SQLException {

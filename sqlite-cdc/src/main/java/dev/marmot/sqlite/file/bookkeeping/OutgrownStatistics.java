@@ -1,5 +1,7 @@
-package dev.marmot.sqlite.file.db;
+package dev.marmot.sqlite.file.bookkeeping;
 
+import dev.marmot.sqlite.file.db.Query;
+import dev.marmot.sqlite.file.db.Statements;
 import dev.marmot.sqlite.schema.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -58,14 +60,14 @@ public final class OutgrownStatistics {
   /** False if that is not possible now, as while the application holds the write lock. */
   private boolean correct() throws SQLException {
     List<String> tiny = new ArrayList<>();
-    try (Query tables = new Query(connection, TINY)) {
+    try (Query tables = new Query(connection, TINY);
+        Query delete = new Query(connection, "DELETE FROM main.sqlite_stat1 WHERE tbl=?1")) {
       tables.forEach(row -> tiny.add(row.text(0)));
       for (String table : List.copyOf(tiny)) {
         String rows =
             "SELECT 1 FROM main.%s LIMIT 1 OFFSET %d".formatted(Sql.quote(table), MANY_ROWS - 1);
         if (Statements.number(connection, rows) != 0) {
-          Statements.execute(
-              connection, "DELETE FROM main.sqlite_stat1 WHERE tbl=" + Sql.literal(table));
+          delete.bind(1, table).update();
           tiny.remove(table);
         }
       }
