@@ -163,11 +163,11 @@ final class MembershipChange {
     peers.forget(node);
   }
 
-  void checkRemoval(NodeId node, boolean force) {
-    Set<NodeId> after = new TreeSet<>(members.voters(LogId.ORDER));
+  void checkRemoval(NodeId node, boolean force) throws InterruptedException {
+    String what = "cannot remove " + node + ": ";
+    Set<NodeId> after = new TreeSet<>(voters(what));
     after.remove(node);
-    checkQuorum(
-        after, force, "cannot remove " + node + ": ", "first start or remove those that are down");
+    checkQuorum(after, force, what, "first start or remove those that are down");
   }
 
   void setVoting(NodeId node, boolean voting) throws InterruptedException {
@@ -179,13 +179,13 @@ final class MembershipChange {
             .findFirst()
             .orElseThrow(
                 () -> new IllegalStateException(what + "it is not a member of the cluster"));
+    Set<NodeId> after = new TreeSet<>(voters(what));
     if (members.witnesses().contains(node)) {
       throw new IllegalStateException(what + "a witness always votes; remove it instead");
     }
     if (voting && !alive(peers.to(node))) {
       throw new ChangeException(Outcome.NOT_NOW, what + "it does not answer; start it first");
     }
-    Set<NodeId> after = new TreeSet<>(members.voters(LogId.ORDER));
     var unused = voting ? after.add(node) : after.remove(node);
     checkQuorum(after, false, what, "start the others first");
     // The order log last: once it shows the new role, all logs have it.
@@ -222,8 +222,24 @@ final class MembershipChange {
     }
   }
 
-  private void checkQuorum(Set<NodeId> after, boolean force, String what, String remedy) {
-    Set<NodeId> voters = members.voters(LogId.ORDER);
+  /** They are unknown for the moment in which the order log is opened again. */
+  private Set<NodeId> voters(String what) throws InterruptedException {
+    long deadline = System.nanoTime() + CALL.toNanos();
+    while (System.nanoTime() < deadline) {
+      Set<NodeId> voters = members.voters(LogId.ORDER);
+      if (!voters.isEmpty()) {
+        return voters;
+      }
+      TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS); // nothing announces that
+    }
+    throw new ChangeException(
+        Outcome.NOT_NOW,
+        what + "the order log is not open on this node; see `marmot status`, and try again");
+  }
+
+  private void checkQuorum(Set<NodeId> after, boolean force, String what, String remedy)
+      throws InterruptedException {
+    Set<NodeId> voters = voters(what);
     if (after.isEmpty()) {
       throw new IllegalStateException(
           what + "it is the only voting member; to shut the cluster down, stop the nodes");
