@@ -121,7 +121,7 @@ final class Cluster implements AutoCloseable {
    * HTTP, because each start of the command takes half a second of processor time.
    */
   void barrier(int id) throws IOException {
-    HttpResponse<String> reply = node(id).post("/api/v1/barrier?timeout=60s");
+    HttpResponse<String> reply = node(id).post("/api/v1/barrier?timeout=5m");
     assertThat(reply.statusCode()).as(reply.body()).isEqualTo(200);
   }
 

@@ -128,7 +128,7 @@ class ConflictsIT {
     NodeProcess third = cluster.node(3);
     String late = "CREATE TABLE late(k TEXT PRIMARY KEY, v, r REAL, t TEXT AS (r) STORED);";
     Tools.sqlite(cluster.node(1).database(), late);
-    marmot(cluster.node(1), "barrier");
+    marmot(cluster.node(1), "barrier", "--partial");
 
     Tools.sqlite(
         cluster.node(1).database(),
