@@ -58,6 +58,11 @@ public final class Sql {
     return '"' + name.replace("\"", "\"\"") + '"';
   }
 
+  /** The text as a string literal. */
+  public static String literal(String text) {
+    return "'" + text.replace("'", "''") + "'";
+  }
+
   /**
    * The rowid's name as it stands in SQL: bare, because a quoted name that no column has would be
    * taken for a string by some libraries; a column's name is quoted.

@@ -7,42 +7,84 @@ import dev.marmot.sqlite.file.keys.BlockTable;
 import dev.marmot.sqlite.file.triggers.BlockSql;
 import dev.marmot.sqlite.file.triggers.HookSql;
 import dev.marmot.sqlite.schema.SchemaReader;
+import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
- * Rewrites the triggers for key blocks of format 3, in the way of {@link OlderTexts}. The blocks
- * themselves stay until the cluster has settings. Stateless.
+ * Rewrites the triggers for key blocks of formats 3 to 6, in the way of {@link OlderTexts}. The
+ * blocks of format 3 stay until the cluster has settings. Stateless.
  */
 final class OlderBlocks {
-  private static final String OLDER_TRIGGERS = "name IN ('__marmot__peek','__marmot__hop')";
+  private static final String OLDER_OBJECTS =
+      "name IN ('__marmot__peek','__marmot__hop','__marmot__log','__marmot__insert','__marmot__move')";
+
+  private static final Pattern CALL =
+      Pattern.compile("INSERT INTO __marmot__insert VALUES\\((\\d+),NEW\\.(.+?),([01])\\);");
 
   private OlderBlocks() {}
 
   /** Does nothing to a file of this release. In a write transaction. */
   static void rewrite(Connection connection) throws SQLException {
-    if (Statements.number(
-            connection,
-            "SELECT count(*) FROM main.sqlite_schema WHERE tbl_name='%s' AND %s"
-                .formatted(BlockTable.NAME, OLDER_TRIGGERS))
-        == 0) {
+    if (!BlockTable.exists(connection) || has(connection, "__marmot__check")) {
       return;
     }
+    boolean isFormatThree = has(connection, "__marmot__peek");
     Collection<TableSchema> tables = new SchemaReader().read(connection).tables().values();
     SchemaEdit.run(connection, 1, () -> write(connection, tables));
     Statements.execute(connection, "UPDATE main.__marmot_schema SET cookie=cookie+1");
-    Statements.execute(
-        connection,
-        "UPDATE main." + BlockTable.NAME + " SET given=0,peek=home-1,due=period+1-home,spot=0");
+    if (isFormatThree) {
+      Statements.execute(
+          connection,
+          "UPDATE main." + BlockTable.NAME + " SET given=0,peek=home-1,due=period+1-home,spot=0");
+    }
+  }
+
+  private static boolean has(Connection connection, String name) throws SQLException {
+    return Statements.number(
+            connection, "SELECT 1 FROM main.sqlite_schema WHERE name=" + Sql.literal(name))
+        != 0;
+  }
+
+  /** Each call of formats 4 to 6 changes in its place, so the trigger's other statements stay. */
+  private static void rewriteCalls(Connection connection) throws SQLException {
+    Map<String, String> texts = new HashMap<>();
+    try (Query query =
+        new Query(
+            connection,
+            "SELECT name,tbl_name,sql FROM main.sqlite_schema WHERE name GLOB '__marmot_[0-9]*_[ix]'")) {
+      query.forEach(
+          row -> {
+            Matcher call = CALL.matcher(row.text(2));
+            if (call.find()) {
+              long number = Long.parseLong(call.group(1));
+              String present =
+                  call.group(3).equals("0")
+                      ? BlockSql.beforeInsert(number, row.text(1), call.group(2))
+                      : BlockSql.afterInsert(number, call.group(2));
+              texts.put(row.text(0), call.replaceFirst(Matcher.quoteReplacement(present + ";")));
+            }
+          });
+    }
+    try (Query update =
+        new Query(connection, "UPDATE main.sqlite_schema SET sql=?2 WHERE name=?1")) {
+      for (Map.Entry<String, String> text : texts.entrySet()) {
+        update.bind(1, text.getKey()).bind(2, text.getValue()).update();
+      }
+    }
   }
 
   private static void write(Connection connection, Collection<TableSchema> tables)
       throws SQLException {
-    Statements.execute(connection, "DELETE FROM main.sqlite_schema WHERE " + OLDER_TRIGGERS);
+    Statements.execute(connection, "DELETE FROM main.sqlite_schema WHERE " + OLDER_OBJECTS);
+    rewriteCalls(connection);
     try (Query insert =
             new Query(connection, "INSERT INTO main.sqlite_schema VALUES(?1,?2,?3,0,?4)");
         Query update =

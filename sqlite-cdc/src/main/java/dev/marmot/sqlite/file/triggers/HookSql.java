@@ -158,18 +158,19 @@ public final class HookSql {
   }
 
   private void keyHooks() {
+    String number = String.valueOf(table.id());
     if (table.numbering() == TableSchema.Numbering.BLOCKS) {
-      trigger("i", "AFTER INSERT", ALWAYS, List.of(blockCall(true)));
+      trigger("i", "AFTER INSERT", ALWAYS, List.of(BlockSql.afterInsert(table.id(), rowid())));
+      trigger("u", "AFTER UPDATE", ALWAYS, List.of(BlockSql.afterUpdate(table.id(), rowid())));
     } else {
       String inserted = table.movable() ? numberOfInserted() : String.valueOf(-table.id());
       trigger("i", "AFTER INSERT", ALWAYS, List.of(logKey(inserted, "NEW.")));
+      String moved =
+          "INSERT INTO %s(mark,time,tbl%s) SELECT %s,%s,%d%s WHERE %s"
+              .formatted(
+                  LOG, columns, MOVED_MARK, TIME, table.id(), key("OLD."), differs("OLD.", "NEW."));
+      trigger("u", "AFTER UPDATE", ALWAYS, List.of(logKey(number, "NEW."), moved));
     }
-    String moved =
-        "INSERT INTO %s(mark,time,tbl%s) SELECT %s,%s,%d%s WHERE %s"
-            .formatted(
-                LOG, columns, MOVED_MARK, TIME, table.id(), key("OLD."), differs("OLD.", "NEW."));
-    String number = String.valueOf(table.id());
-    trigger("u", "AFTER UPDATE", ALWAYS, List.of(logKey(number, "NEW."), moved));
     trigger("d", "AFTER DELETE", ALWAYS, List.of(logKey(DELETE_MARK, number, "OLD.")));
   }
 
@@ -179,7 +180,7 @@ public final class HookSql {
    * number. Without a declared key it is then logged like a row that was there.
    */
   private String numberOfInserted() {
-    String rowid = "NEW." + key.get(0).sql();
+    String rowid = "NEW." + rowid();
     long mark = -table.id();
     boolean declared = table.keyKind() != KeyKind.ROWID;
     long given = declared ? mark : table.id();
@@ -195,14 +196,15 @@ public final class HookSql {
         .formatted(NOTE, mark, rowid, given, chosen);
   }
 
-  private String blockCall(boolean done) {
-    return BlockSql.call(table.id(), "NEW." + key.get(0).sql(), done);
+  private String rowid() {
+    return key.getFirst().sql();
   }
 
   /** One trigger before inserts serves for both, since every connection parses all triggers. */
   private List<ProbeSql.Probe> withBlockCall(List<ProbeSql.Probe> probes) {
     String event = "BEFORE INSERT";
-    List<String> body = new ArrayList<>(List.of(blockCall(false)));
+    List<String> body =
+        new ArrayList<>(List.of(BlockSql.beforeInsert(table.id(), table.name(), rowid())));
     probes.stream().filter(it -> it.event().equals(event)).forEach(it -> body.addAll(it.body()));
     return Stream.concat(
             Stream.of(new ProbeSql.Probe("x", event, body)),

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class IncrementSql {
   private static final String START = " BEGIN INSERT INTO " + HookSql.LOG + "(mark,k0,k1,tbl) ";
-  private static final String KEY_STATEMENT = "; INSERT INTO " + HookSql.LOG + "(mark,";
+  private static final String KEY_STATEMENT = "; INSERT INTO " + Sql.OWN_PREFIX;
 
   private IncrementSql() {}
 

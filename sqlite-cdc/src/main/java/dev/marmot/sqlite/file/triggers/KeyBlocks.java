@@ -146,9 +146,10 @@ public final class KeyBlocks {
   /** Changes the texts, before the triggers are chosen. */
   void declare(Connection connection, DatabaseSchema schema) throws SQLException {
     if (state == null) {
-      return;
-    }
-    if (needsTable(schema)) {
+      if (BlockTable.exists(connection)) {
+        BlockSql.create(connection); // a stored snapshot may have the views of an earlier release
+      }
+    } else if (needsTable(schema)) {
       BlockSql.create(connection);
       AddedAutoincrement.set(connection, tables(connection, schema));
     } else {

@@ -25,14 +25,14 @@ public final class StandbyTrigger {
 
   /** Numbers from that of the first document on are logged by Marmot alone, or change nothing. */
   public static String text(String name, String message) {
-    return "CREATE TRIGGER %s BEFORE INSERT ON %s WHEN NEW.tbl<>%d AND NEW.tbl<%d AND NOT EXISTS(SELECT 1 FROM %s) BEGIN SELECT RAISE(ABORT,'%s'); END"
+    return "CREATE TRIGGER %s BEFORE INSERT ON %s WHEN NEW.tbl<>%d AND NEW.tbl<%d AND NOT EXISTS(SELECT 1 FROM %s) BEGIN SELECT RAISE(ABORT,%s); END"
         .formatted(
             name,
             HookSql.LOG,
             Hooks.NO_TABLE,
             DocumentTables.FIRST_NUMBER,
             HookSql.GUARD,
-            message.replace("'", "''"));
+            Sql.literal(message));
   }
 
   /**
@@ -89,13 +89,13 @@ public final class StandbyTrigger {
           String name = "%s_%d_%c".formatted(NAME, i, Character.toLowerCase(event.charAt(0)));
           texts.put(
               name,
-              "CREATE TRIGGER %s BEFORE %s ON %s WHEN NOT EXISTS(SELECT 1 FROM %s) BEGIN SELECT RAISE(ABORT,'%s'); END"
+              "CREATE TRIGGER %s BEFORE %s ON %s WHEN NOT EXISTS(SELECT 1 FROM %s) BEGIN SELECT RAISE(ABORT,%s); END"
                   .formatted(
                       name,
                       event,
                       Sql.quote(unreplicated.get(i)),
                       HookSql.GUARD,
-                      message.get().replace("'", "''")));
+                      Sql.literal(message.get())));
         }
       }
     }

@@ -3,6 +3,7 @@ package dev.marmot.sqlite.file.triggers;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.marmot.sqlite.file.bookkeeping.Bookkeeping;
+import dev.marmot.sqlite.file.keys.BlockTable;
 import dev.marmot.sqlite.upgrade.FileUpgrade;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -111,6 +112,33 @@ class OlderTextsTest {
       assertThat(test.install(true).changed()).isFalse();
       assertThat(test.logOf("REPLACE INTO plain VALUES(2,'a')"))
           .containsExactly("plain:1", "plain:2");
+    }
+  }
+
+  @Test
+  void blockTriggersOfFormatSix_areRewrittenInPlace() throws SQLException {
+    String released =
+        """
+        CREATE TABLE "it's"(id INTEGER PRIMARY KEY AuToInCrEmEnT);
+        CREATE TABLE __marmot_change_log(seq INTEGER PRIMARY KEY, tbl INTEGER, mark INTEGER, k0 BLOB, k1 BLOB);
+        CREATE VIEW __marmot__insert AS SELECT 1 AS tbl,1 AS k,1 AS done;
+        CREATE TRIGGER __marmot__log INSTEAD OF INSERT ON __marmot__insert BEGIN SELECT 1; END;
+        CREATE TRIGGER "__marmot_1_i" AFTER INSERT ON "it's" BEGIN INSERT INTO __marmot__insert VALUES(1,NEW.rowid,1); END;
+        CREATE TRIGGER "__marmot_1_x" BEFORE INSERT ON "it's" BEGIN INSERT INTO __marmot__insert VALUES(1,NEW.rowid,0); END;
+        INSERT INTO sqlite_sequence VALUES('it''s', 999);
+        """;
+    try (TestFile test = TestFile.plain(directory.resolve("t.db"), released)) {
+      BlockTable.create(test.connection);
+      test.execute(
+          "INSERT INTO __marmot__block VALUES(1,'it''s',0,0,999,9000,1,1000,0,9000,1,3000,1000)");
+
+      FileUpgrade.convert(test.connection);
+      FileUpgrade.convert(test.connection);
+      test.execute("INSERT INTO [it's] DEFAULT VALUES");
+      test.execute("INSERT INTO [it's] DEFAULT VALUES");
+
+      assertThat(test.query("SELECT k0 FROM __marmot_change_log ORDER BY seq"))
+          .containsExactly("1000", "9001");
     }
   }
 
