@@ -48,6 +48,9 @@ public final class ApplyTransaction implements AutoCloseable {
    */
   private static final int ROWS_PER_TABLE = 100;
 
+  /** Positions whose writers are deleted in one commit, so that the others write a page fewer. */
+  private static final int FORGOTTEN_TOGETHER = 64;
+
   private final WriteSide side;
   private final Consumer<ReplicaState> publish;
   private final NextState next;
@@ -376,8 +379,10 @@ public final class ApplyTransaction implements AutoCloseable {
 
   /** Forgets writer entries below this position. */
   public void windowStart(long start) {
+    if (start / FORGOTTEN_TOGETHER != next.windowStart / FORGOTTEN_TOGETHER) {
+      open.run("forget old writers", () -> side.books().forgetWritersBelow(start));
+    }
     next.windowStart = start;
-    open.run("forget old writers", () -> side.books().forgetWritersBelow(start));
   }
 
   /** Forgets the writer entries of this transaction. */

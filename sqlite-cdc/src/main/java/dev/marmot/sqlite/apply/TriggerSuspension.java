@@ -28,7 +28,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,11 +35,11 @@ import org.slf4j.LoggerFactory;
  * Keeps the application's triggers from running inside an apply transaction: their effects arrive
  * as rows of their own. Confined to the applier thread, {@link #passedIndexes} excepted.
  *
- * <p>Usually the connection {@linkplain HiddenTriggers does not know them}. Otherwise they are
- * dropped at the first write to their table and re-created from their own text before the commit,
- * each in its place in the schema table, because SQLite fires triggers in that order, ours among
- * them. The schema cookie is put back: applications do not even parse the schema again, and a crash
- * rolls it all back (docs/internals/sqlite.md#triggers-of-the-application).
+ * <p>Usually the connection {@linkplain HiddenTriggers does not know them}, nor Marmot's own.
+ * Otherwise they are dropped at the first write to their table and re-created from their own text
+ * before the commit, each in its place in the schema table, because SQLite fires triggers in that
+ * order, ours among them. The schema cookie is put back: applications do not even parse the schema
+ * again, and a crash rolls it all back (docs/internals/sqlite.md#triggers-of-the-application).
  */
 public final class TriggerSuspension {
   private static final Logger log = LoggerFactory.getLogger(TriggerSuspension.class);
@@ -89,8 +88,26 @@ public final class TriggerSuspension {
     dropped.clear();
     pastIndex.clear();
     flags.reset();
-    hidden.transactionEnded();
+
     changed = false;
+  }
+
+  /** Call first in a transaction, unless that continues a change of the schema. */
+  void hide() throws SQLException {
+    if (!hidden.areHidden()) {
+      Set<String> suspended =
+          schema.get().tables().values().stream()
+              .flatMap(table -> table.userTriggers().stream())
+              .filter(trigger -> !trigger.runsOnReplicas())
+              .map(UserTrigger::name)
+              .collect(Collectors.toSet());
+      hidden.hide(name -> Sql.isOwn(name) || suspended.contains(name));
+    }
+  }
+
+  /** From now on, all triggers run that are not dropped. */
+  void reveal() throws SQLException {
+    hidden.reveal();
   }
 
   /** Enough for a table that only {@link #write} writes. */
@@ -125,7 +142,7 @@ public final class TriggerSuspension {
    * and with any trigger SQLite copies each page that a statement changes.
    */
   void suspendOwn(String table) throws SQLException {
-    if (!withoutOwn.add(table)) {
+    if (hidden.areHidden() || !withoutOwn.add(table)) {
       return;
     }
     List<String> names = new ArrayList<>();
@@ -162,7 +179,7 @@ public final class TriggerSuspension {
         return pastIndex(table, write, missing.get(), true);
       }
     }
-    hideOrDrop(table);
+    dropUnlessHidden(table);
     try {
       return write.run();
     } catch (SQLException e) {
@@ -177,28 +194,16 @@ public final class TriggerSuspension {
   /**
    * After a drop SQLite parses the whole schema again, which can cost many times a small commit.
    */
-  private void hideOrDrop(TableSchema table) {
+  private void dropUnlessHidden(TableSchema table) {
     try {
       if (!tables.contains(table.name())
-          && suspended(table).findAny().isPresent()
-          && !hidden.areHidden()
-          && !hidden.hide(allSuspended())) {
+          && !table.userTriggers().stream().allMatch(UserTrigger::runsOnReplicas)
+          && !hidden.areHidden()) {
         suspend(table);
       }
     } catch (SQLException e) { // it must not pass for a refusal of the row
       throw SqliteReplicationException.cannot("suspend the triggers of table " + table.name(), e);
     }
-  }
-
-  private Set<String> allSuspended() {
-    return schema.get().tables().values().stream()
-        .flatMap(TriggerSuspension::suspended)
-        .map(UserTrigger::name)
-        .collect(Collectors.toSet());
-  }
-
-  private static Stream<UserTrigger> suspended(TableSchema table) {
-    return table.userTriggers().stream().filter(it -> !it.runsOnReplicas());
   }
 
   /** A write to an FTS5 index without its tokenizer would make the whole transaction fail. */

@@ -361,6 +361,9 @@ public final class WriteSide implements AutoCloseable {
       throw new SQLException("the schema change that it belongs to was rolled back");
     }
     checkSetBack(state);
+    if (migration == null) {
+      triggers.hide();
+    }
     if (laterWrites != null) {
       laterWrites.read(changeLog(), tables().schema());
     }
@@ -371,7 +374,7 @@ public final class WriteSide implements AutoCloseable {
       merging.scan();
     }
     again.begin();
-    guard.begin();
+    guard.begin(tables().schema());
     if (again.sends()) {
       triggers.local().begin(tables().schema());
     }
@@ -483,6 +486,7 @@ public final class WriteSide implements AutoCloseable {
 
   /** From now on the hooks log what this transaction writes, as if the application wrote it. */
   public void logWrites() throws SQLException {
+    triggers.reveal();
     guard.logWrites();
     merging.invalidate();
   }

@@ -2,8 +2,8 @@ package dev.marmot.sqlite.file.db;
 
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.Set;
 import java.util.StringJoiner;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -22,9 +22,12 @@ public final class HiddenTriggers {
       Pattern.compile(
           "(?i)\\s*(SELECT|WITH|INSERT|REPLACE|UPDATE|DELETE|PRAGMA|BEGIN|COMMIT|ROLLBACK|SAVEPOINT|RELEASE)\\b");
 
+  /** TEMP triggers can be on any table, but SQLite keeps them apart from the hidden ones. */
+  private static final Pattern TEMPORARY =
+      Pattern.compile("\\s*(CREATE TEMP |(CREATE INDEX|DROP TABLE|DROP TRIGGER) temp\\.)");
+
   private final Connection connection;
   private @Nullable Query proof;
-  private boolean schemaChanged;
 
   private HiddenTriggers(Connection connection) {
     this.connection = connection;
@@ -42,19 +45,11 @@ public final class HiddenTriggers {
     return proof != null && proof.number(0) != 0;
   }
 
-  /** Call when a transaction is over. */
-  public void transactionEnded() {
-    schemaChanged = false;
-  }
-
   /**
-   * Call in a write transaction, and roll that back after an exception. Returns false if that may
-   * have changed the schema, since SQLite would forget to undo this in memory.
+   * Call in a write transaction that has changed no schema, since SQLite would forget to undo such
+   * a change in memory. Roll the transaction back after an exception.
    */
-  public boolean hide(Set<String> names) throws SQLException {
-    if (schemaChanged) {
-      return false;
-    }
+  public void hide(Predicate<String> names) throws SQLException {
     if (proof == null) {
       proof = new Query(connection, "SELECT 1 FROM pragma_table_info('" + PROOF + "','main')");
     }
@@ -63,7 +58,7 @@ public final class HiddenTriggers {
         new Query(connection, "SELECT rowid,name FROM main.sqlite_schema WHERE type='trigger'")) {
       all.forEach(
           row -> {
-            if (names.contains(row.text(1))) {
+            if (names.test(row.text(1))) {
               places.add(row.text(0));
             }
           });
@@ -82,19 +77,17 @@ public final class HiddenTriggers {
     Statements.execute(connection, "SELECT 1 FROM main." + PROOF);
     Statements.execute(connection, "ROLLBACK TO " + PROOF);
     Statements.execute(connection, "RELEASE " + PROOF);
-    return true;
   }
 
   /** Call before a statement is compiled. */
   void before(String sql) throws SQLException {
-    if (!KEEPS_SCHEMA.matcher(sql).lookingAt()) {
+    if (!KEEPS_SCHEMA.matcher(sql).lookingAt() && !TEMPORARY.matcher(sql).lookingAt()) {
       reveal();
     }
   }
 
   /** A change of the schema that overlooked a trigger would leave it behind, or create it twice. */
-  void reveal() throws SQLException {
-    schemaChanged = true;
+  public void reveal() throws SQLException {
     if (proof != null) {
       Statements.flushVirtualTables(connection);
       Statements.execute(connection, "PRAGMA writable_schema=RESET");

@@ -20,6 +20,7 @@ public final class MovedRows implements AutoCloseable {
 
   private final Query one;
   private final Query add;
+  private final Query retarget;
   private final Query forget;
   private final Query origins;
   private final Set<Integer> known = new HashSet<>();
@@ -37,6 +38,11 @@ public final class MovedRows implements AutoCloseable {
             "INSERT OR REPLACE INTO main.__marmot_moved("
                 + COLUMNS
                 + ") VALUES(?1,?2,?3,?4,?5,?6)");
+    retarget =
+        new Query(
+            connection,
+            "UPDATE main.__marmot_moved SET new_rowid=?5 WHERE (%s)=(?1,?2,?3,?4,new_rowid,?6)"
+                .formatted(COLUMNS));
     forget =
         new Query(connection, "DELETE FROM main.__marmot_moved WHERE origin=?1 AND position<=?2");
     // SELECT DISTINCT would read every row.
@@ -116,13 +122,19 @@ public final class MovedRows implements AutoCloseable {
 
   public void add(RowMove move) throws SQLException {
     known.add(move.origin());
-    add.bind(1, move.origin())
+    if (bind(retarget, move).update() == 0) { // that one leaves the pages of both indexes alone
+      bind(add, move).update();
+    }
+  }
+
+  private static Query bind(Query query, RowMove move) throws SQLException {
+    return query
+        .bind(1, move.origin())
         .bind(2, move.file())
         .bind(3, Sql.fold(move.table()))
         .bind(4, move.from())
         .bind(5, move.to())
-        .bind(6, move.position())
-        .update();
+        .bind(6, move.position());
   }
 
   /** The origin has seen what moved up to a position. */
@@ -136,6 +148,7 @@ public final class MovedRows implements AutoCloseable {
   public void close() throws SQLException {
     one.close();
     add.close();
+    retarget.close();
     forget.close();
     origins.close();
   }

@@ -7,9 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
-import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -41,7 +39,7 @@ final class HiddenTriggersTest {
     schema = Statements.text(application, SCHEMA).orElseThrow();
     hidden = HiddenTriggers.on(own);
     run(own, "BEGIN IMMEDIATE");
-    assertThat(hidden.hide(Set.of("it's"))).isTrue();
+    hidden.hide("it's"::equals);
     run(own, "COMMIT");
   }
 
@@ -90,12 +88,14 @@ final class HiddenTriggersTest {
   }
 
   @Test
-  void transactionThatMayHaveChangedTheSchema_hidesNothing() throws SQLException {
-    try (Statement statement = own.createStatement()) {
-      statement.executeUpdate("BEGIN IMMEDIATE; CREATE TEMP TABLE scratch(x)");
-    }
+  void temporaryObjects_leaveTheTriggerHidden() throws SQLException {
+    run(
+        own,
+        "CREATE TEMP TABLE scratch(x)",
+        "CREATE INDEX temp.x ON scratch(x)",
+        "DROP TABLE temp.scratch");
 
-    assertThat(hidden.hide(Set.of("it's"))).isFalse();
-    assertThat(fired(own)).isEqualTo("hidden,shown");
+    assertThat(hidden.areHidden()).isTrue();
+    assertThat(fired(own)).isEqualTo("shown");
   }
 }

@@ -113,6 +113,17 @@ final class CommitCostTest {
   }
 
   @Test
+  void insert_hasAReceiverWriteSixPages() throws Exception {
+    Path log = directory.resolve("n2.db-wal");
+    long before = Files.size(log);
+
+    var unused = replicate("INSERT INTO t(n) VALUES(0)");
+
+    int frameBytes = 4096 + 24;
+    assertThat((Files.size(log) - before) / frameBytes).isBetween((long) COMMITS, 6L * COMMITS);
+  }
+
+  @Test
   void update_staysBelowItsCeilingOfStatements() throws SQLException {
     replicate("UPDATE t SET n=n+1 WHERE id=(SELECT min(id) FROM t)").assertAtMost(41, 35);
   }
