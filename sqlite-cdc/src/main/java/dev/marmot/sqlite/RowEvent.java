@@ -4,7 +4,7 @@ package dev.marmot.sqlite;
  * A row has changed its key, a reference or a referenced value. Its images have only the columns
  * that constraints tie together. Immutable.
  *
- * @param id larger for later ones; ignored when the event is stored
+ * @param id larger for later ones; 0 for one that is yet to be stored
  * @param file of the origin; 0 if a constraint has changed the row
  */
 public record RowEvent(

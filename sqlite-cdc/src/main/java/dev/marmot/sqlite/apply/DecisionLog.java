@@ -36,6 +36,13 @@ public record DecisionLog(OpenTransaction open, MergeState state, boolean isCopy
     open.run("write the history of a row", () -> state.history().add(event, List.of(row)));
   }
 
+  /** See {@link RowEvents#addDeletes}. */
+  public void addDeletes(
+      long position, long file, List<RowImage> outlines, List<RowImage> remains) {
+    open.run(
+        "write the history", () -> state.history().addDeletes(position, file, outlines, remains));
+  }
+
   /** That row; empty for any other event. */
   public Optional<RowImage> remains(RowEvent event) {
     return open.get("read the history of a row", () -> state.history().remains(event.id()));

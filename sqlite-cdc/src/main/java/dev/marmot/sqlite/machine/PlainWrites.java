@@ -7,14 +7,17 @@ import dev.marmot.sqlite.WriteResult;
 import dev.marmot.sqlite.apply.ApplyTransaction;
 import dev.marmot.sqlite.apply.Constraints;
 import dev.marmot.sqlite.apply.ReplicaRow;
+import dev.marmot.sqlite.file.codec.Slicer;
 import dev.marmot.sqlite.mirror.Applying;
 import dev.marmot.sqlite.mirror.Draft;
+import dev.marmot.sqlite.mirror.RowHistory;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 
@@ -23,6 +26,9 @@ import java.util.function.Consumer;
  * Confined to one change set.
  */
 record PlainWrites(ApplyTransaction tx) {
+  /** The history decodes a whole batch of deletes at once. */
+  private static final long BATCH_BYTES = 256 << 10;
+
   private Constraints constraints() {
     return tx.merging().constraints();
   }
@@ -34,13 +40,44 @@ record PlainWrites(ApplyTransaction tx) {
     List<RowImage> left = new ArrayList<>();
     for (List<RowImage> images : byTable.values()) {
       List<ReplicaRow> table = images.stream().map(tx::row).toList();
-      if (table.get(0).hasUniqueIndexes() || table.get(0).isWrittenLast() || makesHistory(table)) {
+      if (table.stream().allMatch(PlainWrites::isPlainDelete)) {
+        delete(table, applying);
+      } else if (table.get(0).hasUniqueIndexes()
+          || table.get(0).isWrittenLast()
+          || makesHistory(table)) {
         left.addAll(images);
       } else {
         write(table, applying.changes().origin());
       }
     }
     return left;
+  }
+
+  private static boolean isPlainDelete(ReplicaRow row) {
+    return row.image().tombstone() && row.image().edit().newKey().isEmpty() && row.held().isEmpty();
+  }
+
+  private void delete(List<ReplicaRow> rows, Applying applying) {
+    List<RowImage> deleted = new ArrayList<>();
+    long bytes = 0;
+    for (ReplicaRow row : rows) {
+      if (bytes > BATCH_BYTES) {
+        RowHistory.addDeletes(tx, applying, deleted);
+        deleted.clear();
+        bytes = 0;
+      }
+      Optional<RowImage> former = row.stored();
+      try {
+        row.delete();
+      } catch (RowRefusedException e) {
+        row.hold(applying.changes().origin(), e.reason());
+      }
+      if (former.isPresent()) {
+        deleted.add(former.get());
+        bytes += Slicer.rawBytes(former.get());
+      }
+    }
+    RowHistory.addDeletes(tx, applying, deleted);
   }
 
   /** Whether one of a table's rows may leave its key or change a reference. */
@@ -55,7 +92,7 @@ record PlainWrites(ApplyTransaction tx) {
       RowImage image = row.image();
       Edit edit = image.edit();
       boolean matters;
-      if (image.tombstone() || !edit.newKey().isEmpty()) {
+      if (image.tombstone() || image.reusesKey() || !edit.newKey().isEmpty()) {
         matters = true;
       } else if (edit.hasBeforeImage() && edit.kind() != Edit.Kind.UPSERT) {
         matters = edit.former().stream().anyMatch(it -> references.contains(it.column()));

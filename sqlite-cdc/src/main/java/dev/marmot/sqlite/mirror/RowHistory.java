@@ -24,6 +24,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongFunction;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
@@ -240,7 +241,7 @@ public final class RowHistory {
 
   /** A child may yet bring back the row of an update that has lost to a delete. */
   void addToRemains(RowImage update) {
-    if (update.edit().claims() || !mayReturn(update)) {
+    if (update.edit().claims() || !mayReturn(constraints, update)) {
       return;
     }
     RowEvent delete =
@@ -479,7 +480,7 @@ public final class RowHistory {
       } else if (Change.moves(former, row) && fit.formerly(row).isPresent()) {
         addChange(change, former, transit(former));
         arrivals.add(new Arrival(change, transit(former)));
-      } else if (row.tombstone() && !change.isDerived() && mayReturn(former)) {
+      } else if (row.tombstone() && !change.isDerived() && mayReturn(constraints, former)) {
         log.addDelete(event(changes.file(), RowEvent.Kind.CHANGED, former, row), former.content());
       } else if (matters(former, row)) {
         addChange(change, former, row);
@@ -494,8 +495,24 @@ public final class RowHistory {
 
   private record Arrival(Change change, RowImage from) {}
 
+  /** Adds the events of deletes that are not contended. The rows are whole, and of one table. */
+  public static void addDeletes(ApplyTransaction tx, Applying applying, List<RowImage> rows) {
+    if (rows.isEmpty()) {
+      return;
+    }
+    UnaryOperator<RowImage> outline = outliner(tx, rows.getFirst());
+    boolean mayReturn = mayReturn(tx.merging().constraints(), rows.getFirst());
+    tx.merging()
+        .decisions()
+        .addDeletes(
+            applying.position(),
+            applying.changes().file(),
+            rows.stream().map(outline).toList(),
+            mayReturn ? rows.stream().map(RowImage::content).toList() : List.of());
+  }
+
   /** Whether a concurrent child can undo the delete of this row. */
-  private boolean mayReturn(RowImage row) {
+  private static boolean mayReturn(Constraints constraints, RowImage row) {
     return !row.tombstone()
         && row.values().size() == row.shape().columns().size()
         && constraints.to(row.table()).stream().anyMatch(Reference::restricts);
@@ -540,25 +557,29 @@ public final class RowHistory {
   }
 
   private RowEvent event(long file, RowEvent.Kind kind, RowImage before, RowImage after) {
-    return new RowEvent(0, position, file, kind, outline(tx, before), outline(tx, after));
+    return new RowEvent(0, position, file, kind, outline(before), outline(after));
   }
 
-  /** Without the values that no constraint ties to a key or a reference. */
-  static RowImage outline(ApplyTransaction tx, RowImage row) {
-    if (row.tombstone()) {
-      return row.keyOnly();
-    }
+  private RowImage outline(RowImage row) {
+    return row.tombstone() ? row.keyOnly() : outliner(tx, row).apply(row);
+  }
+
+  /**
+   * Clears the values that no constraint ties to a key or a reference, in rows of this one's shape.
+   */
+  private static UnaryOperator<RowImage> outliner(ApplyTransaction tx, RowImage example) {
     MergeTarget target = tx.merging();
-    ColumnGroups groups = target.groups(tx.row(row)).orElseThrow();
+    ColumnGroups groups = target.groups(tx.row(example)).orElseThrow();
     Set<Integer> tied = new HashSet<>(groups.unique());
     target
         .constraints()
-        .from(row.table())
-        .forEach(it -> tied.addAll(Draft.columns(row, it.places())));
+        .from(example.table())
+        .forEach(it -> tied.addAll(Draft.columns(example, it.places())));
     List<SqliteValue> none =
-        Collections.nCopies(row.shape().columns().size(), SqliteValue.Null.NULL);
-    return row.values().size() < none.size()
-        ? row.with(none)
-        : groups.revert(row.with(none), row, tied);
+        Collections.nCopies(example.shape().columns().size(), SqliteValue.Null.NULL);
+    return row ->
+        row.values().size() < none.size()
+            ? row.with(none)
+            : groups.revert(row.with(none), row, tied);
   }
 }

@@ -53,6 +53,9 @@ public final class CarriedHistory {
     }
     Set<String> named = new HashSet<>();
     Statements.execute(copy, "BEGIN");
+    if (hasTable(copy)) {
+      new RowEvents(copy).unpack(-1);
+    }
     StoredReferences.forEach(copy, named::add);
     StoredReferences.carry(copy, named);
     Statements.execute(copy, "COMMIT");

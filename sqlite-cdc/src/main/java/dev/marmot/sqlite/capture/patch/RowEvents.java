@@ -21,6 +21,10 @@ import java.util.stream.Stream;
 /**
  * The stored history of a mirror. A row without a kind holds the inverses of one change set.
  * Confined to the thread of its connection.
+ *
+ * <p>Most deletes are never looked up, so those without a conflict are stored in batches. A batch
+ * has the last of its events' ids, and is replaced by those events when a lookup first reaches its
+ * position.
  */
 public final class RowEvents {
   private static final String SELECT =
@@ -36,7 +40,13 @@ public final class RowEvents {
   /** Events that one trim deletes at most. After an outage there can be millions. */
   private static final int MAX_TRIMMED = 200_000;
 
+  /** In place of the key, so that the index finds the batches. */
+  private static final String BATCH = "'batch'";
+
   private final Query add;
+  private final Query addBatch;
+  private final Query newestBatch;
+
   private final Query clear;
   private final Query ofKey;
   private final Query leaving;
@@ -52,7 +62,18 @@ public final class RowEvents {
     add =
         new Query(
             connection,
-            "INSERT INTO __marmot__event VALUES(NULL,?1,?2,?3,?4,iif(?9,NULL,?5),?6,?7,?8)");
+            "REPLACE INTO __marmot__event VALUES(nullif(?10,0),?1,?2,?3,?4,iif(?9,NULL,?5),?6,?7,?8)");
+    addBatch =
+        new Query(
+            connection,
+            "INSERT INTO __marmot__event VALUES((SELECT ifnull(max(id),0)+?6 FROM __marmot__event),?1,?2,'DELETES',?3,%s,NULL,?4,?5)"
+                .formatted(BATCH));
+    newestBatch =
+        new Query(
+            connection,
+            "SELECT iif(position>?1,id,0) FROM __marmot__event WHERE former_key=%s ORDER BY id DESC LIMIT 1"
+                .formatted(BATCH));
+
     ofKey = new Query(connection, OF_KEY);
     leaving = new Query(connection, withKey("former_key") + " ORDER BY id");
     ofTable = new Query(connection, SELECT + "WHERE " + AFTER + " AND tbl=?2 ORDER BY id");
@@ -138,8 +159,59 @@ public final class RowEvents {
                 Stream.concat(Stream.of(event.before()), remains.stream()).toList()))
         .bind(8, ChangeSetCodec.encode(List.of(event.after())))
         .bind(9, event.keepsKey() ? 1 : 0)
+        .bind(10, event.id())
         .update();
   }
+
+  /**
+   * Stores an event for each of these deletes.
+   *
+   * @param outlines of one shape
+   * @param remains the whole rows in the same order, or none
+   */
+  public void addDeletes(long position, long file, List<RowImage> outlines, List<RowImage> remains)
+      throws SQLException {
+    addBatch
+        .bind(1, position)
+        .bind(2, file)
+        .bind(3, Sql.fold(outlines.getFirst().table()))
+        .bind(4, ChangeSetCodec.encode(outlines))
+        .bind(5, ChangeSetCodec.encode(remains))
+        .bind(6, outlines.size())
+        .updateOnce();
+  }
+
+  /** Replaces the batches after a position by their events. In a write transaction. */
+  public void unpack(long after) throws SQLException {
+    for (long id = newestBatch.bind(1, after).number(0); id != 0; id = newestBatch.number(0)) {
+      List<Batch> found = new ArrayList<>(1);
+      byId.bind(1, id)
+          .forEach(
+              row ->
+                  found.add(
+                      new Batch(
+                          row.number(1),
+                          row.number(2),
+                          ChangeSetCodec.decode(row.bytes(4)),
+                          ChangeSetCodec.decode(row.bytes(5)))));
+      Batch batch = found.getFirst();
+      long first = id + 1 - batch.outlines().size();
+      for (int i = 0; i < batch.outlines().size(); i++) {
+        RowImage row = batch.outlines().get(i);
+        add(
+            new RowEvent(
+                first + i,
+                batch.position(),
+                batch.file(),
+                RowEvent.Kind.CHANGED,
+                row,
+                row.keyOnly()),
+            batch.remains().isEmpty() ? List.of() : List.of(batch.remains().get(i)));
+      }
+    }
+  }
+
+  private record Batch(long position, long file, List<RowImage> outlines, List<RowImage> remains) {}
 
   public Optional<RowImage> remains(long id) throws SQLException {
     List<RowImage> rows = new ArrayList<>();
@@ -152,6 +224,7 @@ public final class RowEvents {
   }
 
   public List<RowEvent> ofKey(long keyHash, long after) throws SQLException {
+    unpack(after);
     return read(ofKey.bind(1, keyHash).bind(2, after));
   }
 
@@ -159,10 +232,11 @@ public final class RowEvents {
    * The events that begin under a key. Those that {@link RowEvent#keepsKey keep} it may be missing.
    */
   public List<RowEvent> leaving(long keyHash, long after) throws SQLException {
+    unpack(after);
     return read(leaving.bind(1, keyHash).bind(2, after));
   }
 
-  /** All events of a key, on a connection that cannot write. */
+  /** All events of a key in a snapshot, which has no batches. */
   public static List<RowEvent> ofKey(Connection connection, long keyHash) throws SQLException {
     try (Query query = new Query(connection, OF_KEY)) {
       return read(query.bind(1, keyHash).bind(2, -1));
@@ -171,6 +245,7 @@ public final class RowEvents {
 
   public boolean anyOfTable(String table, long after, Predicate<RowEvent> test)
       throws SQLException {
+    unpack(after);
     boolean[] found = {false};
     ofTable
         .bind(1, after)

@@ -33,6 +33,23 @@ class RowEventsTest {
     }
   }
 
+  @Test
+  void batchOfDeletes_readsLikeItsEvents_inTheirPlaces() throws SQLException {
+    try (Connection mirror = DriverManager.getConnection("jdbc:sqlite::memory:")) {
+      RowEvents.create(mirror);
+      RowEvents events = new RowEvents(mirror);
+      events.addDeletes(1, 1, List.of(row(5), row(6)), List.of());
+      events.addDeletes(2, 1, List.of(row(7), row(8)), List.of(row(7), row(8)));
+      events.add(move(3, 9, 7), List.of());
+
+      assertThat(events.ofKey(7, 1)).extracting(RowEvent::id).containsExactly(3L, 5L);
+      assertThat(events.remains(4).orElseThrow().keyHash()).isEqualTo(8);
+      assertThat(Statements.number(mirror, "SELECT count(*) FROM __marmot__event")).isEqualTo(4);
+      assertThat(events.leaving(6, 0)).singleElement().matches(it -> it.after().tombstone());
+      assertThat(events.remains(2)).isEmpty();
+    }
+  }
+
   private static RowEvent move(long position, long from, long to) {
     return new RowEvent(0, position, 1, RowEvent.Kind.CHANGED, row(from), row(to));
   }
