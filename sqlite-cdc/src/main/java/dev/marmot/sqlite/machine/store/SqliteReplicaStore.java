@@ -449,13 +449,14 @@ public final class SqliteReplicaStore implements ReplicaStore {
     return sides().capture().hasUnsupported();
   }
 
-  /**
-   * A digest of the rows of each such table that has any.
-   *
-   * @param look whether it reads them all, or answers at once with what it has read last
-   */
-  public Map<String, Long> unsupportedRows(boolean look) {
-    return sides().status().unsupportedRows(look);
+  /** Reads all rows of such tables; returns a digest for each that has any. */
+  public Map<String, Long> readUnsupported() {
+    return sides().status().readUnsupported();
+  }
+
+  /** What {@link #readUnsupported} has returned last. */
+  public Map<String, Long> lastUnsupported() {
+    return sides().status().lastUnsupported();
   }
 
   /** The search for writes that no trigger has seen. */

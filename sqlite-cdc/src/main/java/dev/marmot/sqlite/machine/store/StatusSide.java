@@ -146,10 +146,12 @@ final class StatusSide implements AutoCloseable {
   }
 
   /** See {@link UnsupportedWrites}. */
-  Map<String, Long> unsupportedRows(boolean look) {
-    return look
-        ? withSchema("read the tables that do not replicate", unsupported::look)
-        : unsupported.digests();
+  Map<String, Long> readUnsupported() {
+    return withSchema("read the tables that do not replicate", unsupported::look);
+  }
+
+  Map<String, Long> lastUnsupported() {
+    return unsupported.digests();
   }
 
   Map<String, String> digests() {

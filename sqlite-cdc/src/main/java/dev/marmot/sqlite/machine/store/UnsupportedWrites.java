@@ -13,14 +13,22 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 
 /**
  * Notices writes to the tables that cannot replicate. They have no triggers, so it compares their
  * rows with those at the last look. One thread at a time may look.
  */
 final class UnsupportedWrites {
-  /** Of a larger value only the size counts, so that no row has to fit the heap. */
-  private static final int MOST_VALUE_BYTES = 64 << 10;
+  /** A larger row is read in slices of about this size, so that it need not fit the heap. */
+  private static final int SLICE_BYTES = 8 << 20;
+
+  /** Gives a row once for each slice that its size allows. */
+  private static final String ROWS =
+      """
+      WITH RECURSIVE __marmot_slice(at) AS (
+        SELECT 1 UNION ALL SELECT at+%1$d FROM __marmot_slice WHERE at<%2$d)
+      SELECT %3$s FROM main.%4$s AS t NOT INDEXED CROSS JOIN __marmot_slice AS s WHERE s.at<=%5$s""";
 
   /** An ordinary table itself, or those in which a virtual one keeps its rows. */
   private static final String STORES =
@@ -57,26 +65,41 @@ final class UnsupportedWrites {
   private static long digest(Connection connection, String table, long commit) throws SQLException {
     List<String> columns =
         texts(connection, "SELECT name FROM pragma_table_info(?1,'main')", table).stream()
+            .map(it -> "t." + Sql.quote(it))
+            .toList();
+    int slice = SLICE_BYTES / columns.size();
+    String size =
+        Sql.balanced(columns.stream().map("ifnull(octet_length(%s),0)"::formatted).toList(), "+");
+    String values =
+        columns.stream()
             .map(
                 it ->
-                    "iif(octet_length(%1$s)>%2$d,octet_length(%1$s),%1$s)"
-                        .formatted(Sql.quote(it), MOST_VALUE_BYTES))
-            .toList();
-    long[] sum = {0};
-    try (Query rows =
-        new Query(
-            connection,
-            "SELECT %s FROM main.%s NOT INDEXED"
-                .formatted(String.join(",", columns), Sql.quote(table)))) {
-      rows.forEach(
-          row -> sum[0] += Longs.fromByteArray(RowHash.ofValues(row.values(0, columns.size()))));
+                    "iif(octet_length(%1$s)>%2$d,substr(CAST(%1$s AS BLOB),s.at,%2$d),%1$s)"
+                        .formatted(it, slice))
+            .collect(Collectors.joining(","));
+    long[] digest = {0};
+    try {
+      long longest =
+          Statements.number(
+              connection,
+              "SELECT max(%s) FROM main.%s AS t NOT INDEXED".formatted(size, Sql.quote(table)));
+      try (Query rows =
+          new Query(
+              connection,
+              ROWS.formatted(slice, longest - slice + 1, values, Sql.quote(table), size + "+1"))) {
+        rows.forEach(
+            row ->
+                digest[0] =
+                    31 * digest[0]
+                        + Longs.fromByteArray(RowHash.ofValues(row.values(0, columns.size()))));
+      }
     } catch (SQLException e) {
       if (!SqliteError.isStatementFault(e)) {
         throw e;
       }
       return commit;
     }
-    return sum[0];
+    return digest[0];
   }
 
   private static List<String> texts(Connection connection, String sql, String table)

@@ -34,7 +34,7 @@ final class Confirmations {
             store::stamp,
             receipt -> replicator.order(receipt).thenCompose(shareConflicts::apply),
             () -> replicator.state().position());
-    var unused = store.unsupportedRows(true); // what the first request begins with
+    var unused = store.readUnsupported(); // what the first request begins with
   }
 
   void await(Supplier<Optional<CompletableFuture<?>>> leftOutRows) {
@@ -78,7 +78,7 @@ final class Confirmations {
   Supplier<CompletableFuture<Long>> beginWhole() {
     Supplier<CompletableFuture<Long>> confirm = begin();
     Map<String, Long> keyless = store.writesWithoutKey();
-    Map<String, Long> unsupported = store.unsupportedRows(false);
+    Map<String, Long> unsupported = store.lastUnsupported();
     return () ->
         confirm.get().thenCompose(position -> unlessBehind(keyless, unsupported, position));
   }
@@ -99,7 +99,7 @@ final class Confirmations {
   }
 
   private void checkUnsupported(Map<String, Long> before) {
-    Map<String, Long> now = store.unsupportedRows(true);
+    Map<String, Long> now = store.readUnsupported();
     for (String table : store.schema().unreplicated()) {
       if (!Objects.equals(before.get(table), now.get(table))) {
         throw new ControlException(
