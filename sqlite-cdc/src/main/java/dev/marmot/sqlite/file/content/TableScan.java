@@ -8,11 +8,19 @@ import dev.marmot.sqlite.file.db.Slices;
 import dev.marmot.sqlite.file.table.ColumnSlices;
 import dev.marmot.sqlite.file.table.RowReader;
 import dev.marmot.sqlite.file.table.RowReader.StoredRow;
+import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.sqlite.SQLiteConnection;
+import org.sqlite.SQLiteErrorCode;
+import org.sqlite.SQLiteLimits;
+import org.sqlite.core.DB;
 
 /**
  * All rows of a table with their hashes, in no order. Large values are hashed in slices, so a row
@@ -26,6 +34,7 @@ public final class TableScan implements AutoCloseable {
   private final ColumnSlices slices;
   private final RowReader reader;
   private final RowHash rowHash;
+  private final int sliceBytes;
 
   public TableScan(Connection connection, TableSchema table) {
     this(connection, table, SLICE_BYTES);
@@ -34,6 +43,7 @@ public final class TableScan implements AutoCloseable {
   public TableScan(Connection connection, TableSchema table, int sliceBytes) {
     this.connection = connection;
     this.table = table;
+    this.sliceBytes = sliceBytes;
     this.slices = new ColumnSlices(connection, table);
     this.reader = RowReader.upTo(connection, table, sliceBytes);
     this.rowHash = new RowHash(table);
@@ -41,12 +51,54 @@ public final class TableScan implements AutoCloseable {
 
   /** Reads the table once. Of a row that is larger than a slice, only the key is given. */
   public void forEach(Visitor visitor) throws SQLException {
-    try (Query all = new Query(connection, reader.selectAll())) {
+    OptionalLong read = table.shadow().isEmpty() ? forEachSmall(visitor) : OptionalLong.of(0);
+    if (read.isEmpty()) {
+      return;
+    }
+    String rest = reader.selectAll() + " NOT INDEXED LIMIT -1 OFFSET " + read.getAsLong();
+    try (Query all = new Query(connection, rest)) {
       all.forEach(
           row -> {
             StoredRow stored = reader.read(row);
             visitor.visit(stored, hash(stored));
           });
+    }
+  }
+
+  /**
+   * Asking for the size of each value takes SQLite longer than reading it. So this lets SQLite fail
+   * at the first large value, and then returns the number of rows before it.
+   */
+  private OptionalLong forEachSmall(Visitor visitor) throws SQLException {
+    int keys = RowReader.keyArity(table);
+    int columns = table.columns().size();
+    String names =
+        Stream.concat(RowReader.keyNames(table).stream(), table.columns().stream())
+            .map(name -> "t." + Sql.quote(name))
+            .collect(Collectors.joining(","));
+    String sql =
+        "SELECT %s FROM main.%s AS t NOT INDEXED".formatted(names, Sql.quote(table.name()));
+    DB database = ((SQLiteConnection) connection).getDatabase();
+    int length = SQLiteLimits.SQLITE_LIMIT_LENGTH.getId();
+    long[] read = {0};
+    try (Query all = new Query(connection, sql)) {
+      int usual = database.limit(length, sliceBytes / (keys + columns));
+      try {
+        all.forEach(
+            row -> {
+              StoredRow stored = new StoredRow(row.values(0, keys), row.values(keys, columns), 0);
+              visitor.visit(stored, rowHash.of(stored.key(), stored.values()));
+              read[0]++;
+            });
+      } finally {
+        database.limit(length, usual);
+      }
+      return OptionalLong.empty();
+    } catch (SQLException e) {
+      if (e.getErrorCode() != SQLiteErrorCode.SQLITE_TOOBIG.code) {
+        throw e;
+      }
+      return OptionalLong.of(read[0]);
     }
   }
 
@@ -95,7 +147,7 @@ public final class TableScan implements AutoCloseable {
     slices.close();
   }
 
-  /** Looks at one row. */
+  /** Looks at one row. It must not use the connection for a row that it is given whole. */
   public interface Visitor {
     void visit(StoredRow row, HashValue128 hash) throws SQLException;
   }

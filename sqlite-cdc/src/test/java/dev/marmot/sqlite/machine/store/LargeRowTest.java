@@ -88,7 +88,7 @@ class LargeRowTest extends WithReplicas {
             "CREATE TABLE d(k TEXT PRIMARY KEY, __marmot_i, v)",
             "CREATE TABLE o(k, l TEXT COLLATE NOCASE, v, PRIMARY KEY(k,l)) WITHOUT ROWID");
     a.run(
-        "INSERT INTO r VALUES(randomblob(1000),hex(randomblob(517))),(1.5,zeroblob(101)),(1,2)",
+        "INSERT INTO r VALUES(0,0),(randomblob(1000),hex(randomblob(517))),(1.5,zeroblob(101)),(1,2)",
         "INSERT INTO d"
             + " VALUES(hex(randomblob(200)),'é'||hex(randomblob(150)),NULL),(NULL,1,zeroblob(300))",
         "INSERT INTO o VALUES(x'00','Key',randomblob(100)),(1,'Key',randomblob(1001))");
