@@ -105,7 +105,7 @@ final class Differences implements AutoCloseable {
    */
   void find(WriteSide side) throws SQLException {
     drop();
-    Statements.execute(connection, "PRAGMA main.cache_size=-" + CACHE_KIB);
+
     Statements.execute(
         connection, "PRAGMA " + DifferenceSql.SNAPSHOT + ".cache_size=-" + CACHE_KIB);
     Statements.execute(connection, "BEGIN");
@@ -279,7 +279,6 @@ final class Differences implements AutoCloseable {
     try (reading) {
       drop();
       Statements.execute(connection, "DETACH " + DifferenceSql.SNAPSHOT);
-      Statements.execute(connection, "PRAGMA main.cache_size=-2000");
     }
   }
 }
