@@ -4,9 +4,11 @@ import dev.marmot.node.NodeLauncher;
 import dev.marmot.node.RunningNode;
 import dev.marmot.node.config.Address;
 import dev.marmot.node.config.AuthKey;
+import dev.marmot.node.config.ConfigFile;
 import dev.marmot.node.config.LocalPorts;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.NodeConfigLoader;
+import dev.marmot.node.config.NodeOptions;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.control.api.PaneClient;
@@ -17,6 +19,8 @@ import dev.marmot.sqlite.control.sample.SampleShop;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -36,8 +40,13 @@ public final class WarmUp {
   private static final Duration AT_MOST = Duration.ofSeconds(15);
 
   private final NodeLauncher launcher;
+  private final Consumer<Address> commands;
 
-  public WarmUp(NodeLauncher launcher) {
+  /**
+   * @param commands runs short commands against a control API
+   */
+  public WarmUp(NodeLauncher launcher, Consumer<Address> commands) {
+    this.commands = commands;
     this.launcher = launcher;
   }
 
@@ -62,20 +71,24 @@ public final class WarmUp {
     }
   }
 
-  private static NodeConfig config(LocalFolder folder, LocalPorts ports, int id) {
-    return NodeConfigLoader.load(
-        Map.of(
-            "node-id", String.valueOf(id),
-            "db-path", folder.database(id).toString(),
-            "raft-path", folder.nodeDirectory(id).resolve("raft").toString(),
-            "bind", ports.raft(id).toString(),
-            "bind-pane", ports.pane(id).toString(),
-            "bootstrap", ports.bootstrap(ports.raftPorts().size()),
-            "cluster", "warm-up"),
-        Map.of());
+  private static NodeConfig config(LocalFolder folder, LocalPorts ports, int id)
+      throws IOException {
+    Path file = folder.nodeDirectory(id).resolve("marmot.yaml");
+    Files.writeString(
+        file,
+        ConfigFile.format(
+            Map.of(
+                "node-id", String.valueOf(id),
+                "db-path", folder.database(id).toString(),
+                "raft-path", folder.nodeDirectory(id).resolve("raft").toString(),
+                "bind", ports.raft(id).toString(),
+                "bind-pane", ports.pane(id).toString(),
+                "bootstrap", ports.bootstrap(ports.raftPorts().size()),
+                "cluster", "warm-up")));
+    return NodeConfigLoader.load(Map.of(NodeOptions.CONFIG, file.toString()), Map.of());
   }
 
-  private static void replicate(
+  private void replicate(
       LocalFolder folder, NodeConfig config, RunningNode node, Consumer<SampleShop> migration)
       throws IOException {
     Starting starting = new Starting(config);
@@ -100,6 +113,7 @@ public final class WarmUp {
       shop.placeOrder("warm-up " + System.nanoTime(), 1, List.of(1, 2));
       var unused = client.barrier(AT_MOST);
       probe(config.pane().bind());
+      commands.accept(config.pane().bind());
     }
   }
 
