@@ -165,9 +165,7 @@ final class MembershipChange {
 
   void checkRemoval(NodeId node, boolean force) throws InterruptedException {
     String what = "cannot remove " + node + ": ";
-    Set<NodeId> after = new TreeSet<>(voters(what));
-    after.remove(node);
-    checkQuorum(after, force, what, "first start or remove those that are down");
+    checkQuorum(node, false, force, what, "first start or remove those that are down");
   }
 
   void setVoting(NodeId node, boolean voting) throws InterruptedException {
@@ -179,15 +177,13 @@ final class MembershipChange {
             .findFirst()
             .orElseThrow(
                 () -> new IllegalStateException(what + "it is not a member of the cluster"));
-    Set<NodeId> after = new TreeSet<>(voters(what));
     if (members.witnesses().contains(node)) {
       throw new IllegalStateException(what + "a witness always votes; remove it instead");
     }
     if (voting && !alive(peers.to(node))) {
       throw new ChangeException(Outcome.NOT_NOW, what + "it does not answer; start it first");
     }
-    var unused = voting ? after.add(node) : after.remove(node);
-    checkQuorum(after, false, what, "start the others first");
+    checkQuorum(node, voting, false, what, "start the others first");
     // The order log last: once it shows the new role, all logs have it.
     for (LogId log : copies.logs().stream().sorted(Comparator.reverseOrder()).toList()) {
       RaftPeerId name =
@@ -237,9 +233,11 @@ final class MembershipChange {
         what + "the order log is not open on this node; see `marmot status`, and try again");
   }
 
-  private void checkQuorum(Set<NodeId> after, boolean force, String what, String remedy)
+  private void checkQuorum(NodeId node, boolean voting, boolean force, String what, String remedy)
       throws InterruptedException {
     Set<NodeId> voters = voters(what);
+    Set<NodeId> after = new TreeSet<>(voters);
+    var unused = voting ? after.add(node) : after.remove(node);
     if (after.isEmpty()) {
       throw new IllegalStateException(
           what + "it is the only voting member; to shut the cluster down, stop the nodes");
