@@ -1,5 +1,10 @@
 package dev.marmot.sqlite.schema;
 
+import com.dynatrace.hash4j.hashing.HashValue128;
+import com.dynatrace.hash4j.hashing.Hashing;
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
+import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.schema.DatabaseSchema.RefusedTable;
 import dev.marmot.sqlite.schema.TableReader.Refusal;
 import dev.marmot.sqlite.schema.TableSchema.UserTrigger;
@@ -21,7 +26,8 @@ import java.util.regex.Pattern;
  * a transaction or not. A table without hooks has the id 0.
  *
  * <p>All readers remember the tables that were read, each with the texts that define it, because a
- * change of the schema seldom concerns more than one.
+ * change of the schema seldom concerns more than one. They also remember the last few schemas,
+ * because each of a node's connections reads the same one.
  */
 public final class SchemaReader {
   private static final Pattern FUNCTION = Pattern.compile("[a-z_][a-z0-9_]*");
@@ -34,6 +40,17 @@ public final class SchemaReader {
 
   /** Those of these definitions that do not depend on SQLite's version. */
   private static final Set<List<Catalog.Entry>> INDEPENDENT = ConcurrentHashMap.newKeySet();
+
+  /** All texts; NULL with a virtual table, whose description also depends on its rows. */
+  private static final String TEXTS =
+      "SELECT iif(max(type='table' AND rootpage=0),NULL,group_concat(sql,char(0))) FROM main.sqlite_schema";
+
+  private static final Cache<Source, DatabaseSchema> RECENT =
+      CacheBuilder.newBuilder().concurrencyLevel(1).maximumSize(8).softValues().build();
+
+  /** All that a schema without virtual tables depends on. */
+  private record Source(
+      HashValue128 texts, String encoding, boolean refusesVersions, TablePatterns excluded) {}
 
   private final TablePatterns excluded;
 
@@ -56,20 +73,44 @@ public final class SchemaReader {
       // A savepoint is a read transaction of its own, or part of the one that is open.
       statement.execute("SAVEPOINT __marmot_schema");
       try {
-        return readAll(connection);
+        return recall(connection);
       } finally {
         statement.execute("RELEASE __marmot_schema");
       }
     }
   }
 
-  private DatabaseSchema readAll(Connection connection) throws SQLException {
+  private DatabaseSchema recall(Connection connection) throws SQLException {
+    boolean refusesVersions = VersionPolicy.isRefused(connection);
+    byte[][] texts = new byte[1][];
+    try (Query query = new Query(connection, TEXTS)) {
+      query.forEach(row -> texts[0] = row.bytes(0));
+    }
+    Source source =
+        new Source(
+            Hashing.xxh3_128().hashBytesTo128Bits(texts[0]),
+            pragma(connection, "encoding"),
+            refusesVersions,
+            excluded);
+    DatabaseSchema known = RECENT.getIfPresent(source);
+    if (known != null) {
+      long version = Long.parseLong(pragma(connection, "schema_version"));
+      return new DatabaseSchema(version, known.encoding(), known.tables(), Map.of(), List.of());
+    }
+    DatabaseSchema schema = readAll(connection, refusesVersions);
+    if (texts[0].length > 0 && schema.refused().isEmpty()) { // an extension can lift a refusal
+      RECENT.put(source, schema);
+    }
+    return schema;
+  }
+
+  private DatabaseSchema readAll(Connection connection, boolean refusesVersions)
+      throws SQLException {
     Catalog catalog = Catalog.read(connection);
     TableReader reader = new TableReader(connection, catalog);
     Set<String> unknown = unknownModules(connection, catalog);
     Map<String, TableSchema> tables = new HashMap<>();
     List<RefusedTable> refused = new ArrayList<>();
-    boolean refusesVersions = VersionPolicy.isRefused(connection);
     Set<String> maintained = new HashSet<>();
     for (String name : catalog.userTables()) {
       if (catalog.virtual(name) || catalog.shadow(name) || excluded.match(name)) {

@@ -23,7 +23,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -63,22 +62,24 @@ final class Dependants {
    * @param changed tables that do not stay to the letter, as they were
    */
   void drop(List<MigratedTable> changed) throws SQLException {
-    Set<String> names =
-        changed.stream().map(table -> Sql.fold(table.name())).collect(Collectors.toSet());
-    for (SchemaRow row : schema.read()) {
+    for (SchemaRow row : schema.of(changed.stream().map(MigratedTable::name).toList())) {
       boolean own = row.type().equals("index") && Sql.isOwn(row.name());
-      if (names.contains(Sql.fold(row.table())) && (row.type().equals("trigger") || own)) {
+      if (row.type().equals("trigger") || own) {
         drop(row.type(), row.name());
       }
     }
-    Set<Long> otherTriggers = tablesWithOtherTriggers();
+    Map<Long, List<SchemaObject>> before = triggers(from);
+    Map<Long, List<SchemaObject>> after = triggers(to);
+    Map<String, List<SchemaObject>> byName =
+        to.objects().stream().collect(Collectors.groupingBy(it -> Sql.fold(it.name())));
     for (SchemaObject object : from.objects()) {
+      List<SchemaObject> named = byName.getOrDefault(Sql.fold(object.name()), List.of());
       boolean stays =
           switch (object.kind()) {
-            case TRIGGER -> !otherTriggers.contains(object.table());
-            case INDEX ->
-                to.objects().stream().anyMatch(other -> sameIndex(from, object, to, other));
-            default -> to.objects().contains(object);
+            // Triggers fire in the order in which they were created, so one that changes moves all.
+            case TRIGGER -> Objects.equals(before.get(object.table()), after.get(object.table()));
+            case INDEX -> named.stream().anyMatch(other -> sameIndex(from, object, to, other));
+            default -> named.contains(object);
           };
       if (!stays) {
         drop(object.type(), object.name());
@@ -86,27 +87,11 @@ final class Dependants {
     }
   }
 
-  /** Triggers fire in the order in which they were created, so one that changes moves all. */
-  private Set<Long> tablesWithOtherTriggers() {
-    Set<Long> tables = new HashSet<>();
-    for (SchemaObject object : from.objects()) {
-      if (!triggers(from, object.table()).equals(triggers(to, object.table()))) {
-        tables.add(object.table());
-      }
-    }
-    return tables;
-  }
-
-  /**
-   * Those of a table; those of all views, and the views, because a view takes its triggers along.
-   */
-  private static List<SchemaObject> triggers(FileSchema schema, long table) {
-    Predicate<SchemaObject> wanted =
-        object -> object.kind() == Kind.TRIGGER || (table == 0 && object.kind() == Kind.VIEW);
+  /** By table. Those of views stand with the views, because a view takes its triggers along. */
+  private static Map<Long, List<SchemaObject>> triggers(FileSchema schema) {
     return schema.objects().stream()
-        .filter(object -> object.table() == table)
-        .filter(wanted)
-        .toList();
+        .filter(it -> it.kind() == Kind.TRIGGER || (it.table() == 0 && it.kind() == Kind.VIEW))
+        .collect(Collectors.groupingBy(SchemaObject::table));
   }
 
   /** Whether an index keeps its entries, whatever its table and columns are called then. */
@@ -132,7 +117,7 @@ final class Dependants {
    */
   Optional<MigratedTable> create() throws SQLException {
     Set<String> there =
-        schema.read().stream()
+        schema.declared().stream()
             .map(row -> row.type() + " " + Sql.fold(row.name()))
             .collect(Collectors.toSet());
     List<SchemaObject> objects = new ArrayList<>(to.objects());

@@ -8,6 +8,7 @@ import dev.marmot.sqlite.file.ddl.SchemaObject.Kind;
 import dev.marmot.sqlite.file.ddl.TableText;
 import dev.marmot.sqlite.file.triggers.Hooks;
 import dev.marmot.sqlite.migration.apply.SchemaRows.SchemaRow;
+import dev.marmot.sqlite.schema.Autoincrement;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.Sql;
 import java.sql.Connection;
@@ -164,8 +165,8 @@ public final class SchemaConversion {
 
   /** Gives the names of a table and its indexes free. */
   private void moveAway(MigratedTable table) throws SQLException {
-    for (SchemaRow row : schema.read()) {
-      if (!Sql.fold(row.table()).equals(Sql.fold(table.name())) || row.sql().isEmpty()) {
+    for (SchemaRow row : schema.of(List.of(table.name()))) {
+      if (row.sql().isEmpty()) {
         continue;
       }
       if (row.type().equals("table")) {
@@ -188,11 +189,8 @@ public final class SchemaConversion {
       byOldName.put(Sql.fold(old(table).name()), table);
     }
     List<SchemaRow> changed = new ArrayList<>();
-    for (SchemaRow row : schema.read()) {
-      MigratedTable table = byOldName.get(Sql.fold(row.table()));
-      if (table != null) {
-        changed.add(renamed(row, table));
-      }
+    for (SchemaRow row : schema.of(byOldName.keySet())) {
+      changed.add(renamed(row, Objects.requireNonNull(byOldName.get(Sql.fold(row.table())))));
     }
     schema.write(changed);
   }
@@ -235,7 +233,7 @@ public final class SchemaConversion {
     Statements.execute(connection, "DROP TABLE main." + away(source));
   }
 
-  /** Lets every text be that of its author, to the letter. */
+  /** Lets every text be that of its author, to the letter, apart from what key blocks add. */
   private void writeTexts() throws SQLException {
     Map<String, String> texts = new HashMap<>();
     to.tables().values().stream()
@@ -246,9 +244,9 @@ public final class SchemaConversion {
         .filter(object -> !dependants.held().containsKey(object))
         .forEach(object -> texts.put(object.type() + " " + Sql.fold(object.name()), object.sql()));
     List<SchemaRow> changed = new ArrayList<>();
-    for (SchemaRow row : schema.read()) {
+    for (SchemaRow row : schema.declared()) {
       String sql = texts.getOrDefault(row.type() + " " + Sql.fold(row.name()), row.sql());
-      if (!sql.equals(row.sql())) {
+      if (!sql.equals(row.sql()) && !sql.equals(Autoincrement.unmarked(row.sql()))) {
         changed.add(row.with(sql));
       }
     }

@@ -8,8 +8,11 @@ import dev.marmot.sqlite.schema.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * The rows of {@code sqlite_schema}, read and written as they are. Confined to the applier's
@@ -50,12 +53,29 @@ final class SchemaRows {
 
   /** All objects, in order. */
   List<SchemaRow> read() throws SQLException {
+    return read("1");
+  }
+
+  /** Those that have a text of the application. */
+  List<SchemaRow> declared() throws SQLException {
+    return read("sql NOT NULL AND name NOT GLOB '__marmot_[0-9]*'");
+  }
+
+  /** Some tables, and all that stands on them. */
+  List<SchemaRow> of(Collection<String> tables) throws SQLException {
+    return read(
+        tables.stream()
+            .map(Sql::literal)
+            .collect(Collectors.joining(",", "tbl_name COLLATE NOCASE IN (", ")")));
+  }
+
+  private List<SchemaRow> read(String condition) throws SQLException {
     List<SchemaRow> rows = new ArrayList<>();
     try (Query query =
         new Query(
             connection,
             "SELECT rowid,type,name,tbl_name,ifnull(sql,'') FROM main.sqlite_schema"
-                + " ORDER BY rowid")) {
+                + " WHERE %s ORDER BY rowid".formatted(condition))) {
       query.forEach(
           row ->
               rows.add(
@@ -75,7 +95,7 @@ final class SchemaRows {
     Statements.execute(connection, creatable);
     if (!creatable.equals(sql)) {
       write(
-          read().stream()
+          of(List.of(name)).stream()
               .filter(row -> row.type().equals("table") && row.name().equals(name))
               .map(row -> row.with(sql))
               .toList());
@@ -96,7 +116,7 @@ final class SchemaRows {
 
   /** Writes some objects into the places of theirs. */
   void write(List<SchemaRow> rows) throws SQLException {
-    if (!read().containsAll(rows)) {
+    if (!Set.copyOf(of(rows.stream().map(SchemaRow::table).toList())).containsAll(rows)) {
       write(rows, Map.of());
     }
   }
