@@ -99,6 +99,10 @@ final class BlockMaintenance {
     }
   }
 
+  void written(String name) {
+    used.putIfAbsent(name, 0L);
+  }
+
   private static void raise(Map<String, Long> largest, String table, long key) {
     Long before = largest.put(table, key);
     if (before != null && before > key) {

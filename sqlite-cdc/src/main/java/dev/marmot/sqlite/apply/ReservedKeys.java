@@ -48,6 +48,11 @@ public final class ReservedKeys {
     blocks.ordered(image, own);
   }
 
+  /** A row may have raised the table's counter into the block of another node. */
+  void written(String table) {
+    blocks.written(table);
+  }
+
   void take(KeyState keys, boolean own) {
     plain.take(keys, own);
   }

@@ -221,6 +221,7 @@ final class TableRow extends ReplicaRow {
       WriteResult result = table.write(image(), vacated);
       if (result instanceof WriteResult.Stored) {
         in.side().merging().wrote(image());
+        in.side().keys().written(table.schema().name());
       }
       tell(before, vacated != null);
       return result;

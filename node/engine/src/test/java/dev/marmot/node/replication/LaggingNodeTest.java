@@ -103,7 +103,7 @@ class LaggingNodeTest {
       one.run("INSERT INTO t VALUES(%d,0)".formatted(id));
       one.apply(one, one.capture());
     }
-    assertThat(one.query("SELECT min(position) FROM __marmot_writers")).isEqualTo("6");
+    assertThat(one.query("SELECT window_start FROM __marmot_state")).isEqualTo("6");
 
     one.apply(two, two.capture());
 
