@@ -19,14 +19,13 @@ import dev.marmot.raft.RaftNode;
 import dev.marmot.raft.RaftOptions;
 import dev.marmot.raft.Retention;
 import dev.marmot.raft.Trust;
+import dev.marmot.raft.file.FileTrees;
 import dev.marmot.raft.ratis.disk.RaftNames;
 import dev.marmot.shaded.ratis.protocol.RaftPeer;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -37,7 +36,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /** Nodes in this JVM with real logs on disk, on loopback. Confined to the test thread. */
 final class TestCluster implements AutoCloseable {
@@ -240,13 +238,12 @@ final class TestCluster implements AutoCloseable {
     nodes.put(options.self(), node);
   }
 
-  /** The directory of a node is lost. */
-  void lose(int id) throws IOException {
-    try (Stream<Path> files = Files.walk(directory.resolve("n" + id))) {
-      for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(file);
-      }
-    }
+  /** The directory of a node is lost. A thread of Ratis may still be writing its last file. */
+  void lose(int id) {
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .ignoreExceptionsInstanceOf(IOException.class)
+        .untilAsserted(() -> FileTrees.delete(directory.resolve("n" + id)));
   }
 
   /** A newcomer that died on its way keeps a log's leader busy for {@code stagingTimeout}, 60 s. */
