@@ -482,7 +482,7 @@ public final class RowHistory {
         arrivals.add(new Arrival(change, transit(former)));
       } else if (row.tombstone() && !change.isDerived() && mayReturn(constraints, former)) {
         log.addDelete(event(changes.file(), RowEvent.Kind.CHANGED, former, row), former.content());
-      } else if (matters(former, row)) {
+      } else if (matters(former, row) || isRevived(change, draft)) {
         addChange(change, former, row);
       }
     }
@@ -491,6 +491,14 @@ public final class RowHistory {
         .filter(key -> departure(key).isPresent())
         .forEach(key -> add(changes.file(), RowEvent.Kind.CHANGED, key, key));
     fit.changes().forEach(it -> addCorrection(it, draft));
+  }
+
+  /** Whether an update has brought a removed child back. The window would know of an insert. */
+  private boolean isRevived(Change change, Draft draft) {
+    return change.isNew()
+        && !change.row().tombstone()
+        && draft.asInsert(change).isEmpty()
+        && !constraints.from(change.row().table()).isEmpty();
   }
 
   private record Arrival(Change change, RowImage from) {}
