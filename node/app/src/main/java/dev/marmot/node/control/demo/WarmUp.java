@@ -8,7 +8,6 @@ import dev.marmot.node.config.ConfigFile;
 import dev.marmot.node.config.LocalPorts;
 import dev.marmot.node.config.NodeConfig;
 import dev.marmot.node.config.NodeConfigLoader;
-import dev.marmot.node.config.NodeOptions;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
 import dev.marmot.node.control.api.PaneClient;
@@ -85,7 +84,7 @@ public final class WarmUp {
                 "bind-pane", ports.pane(id).toString(),
                 "bootstrap", ports.bootstrap(ports.raftPorts().size()),
                 "cluster", "warm-up")));
-    return NodeConfigLoader.load(Map.of(NodeOptions.CONFIG, file.toString()), Map.of());
+    return NodeConfigLoader.load(ConfigFile.read(file, _ -> ""), Map.of());
   }
 
   private void replicate(
