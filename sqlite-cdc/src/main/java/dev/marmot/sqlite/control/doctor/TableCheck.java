@@ -77,7 +77,7 @@ final class TableCheck {
       findings.note(
           "application",
           "two sequences fail until Marmot has replaced its triggers: a write to a table that was renamed with legacy_alter_table=ON, and dropping a just renamed column of a unique index",
-          "commit the rename, run `marmot wait` or pause for two seconds, and then continue");
+          "commit the rename, run `marmot position` or pause for two seconds, and then continue");
     }
   }
 

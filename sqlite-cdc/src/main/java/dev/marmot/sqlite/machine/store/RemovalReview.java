@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Finds the committed rows that Marmot has removed in the conflict log, and warns until an operator
- * has reviewed them (docs/internals/conflicts.md#removed-rows). Thread-safe.
+ * has reviewed them (docs/internals/merging.md#the-conflict-log). Thread-safe.
  */
 public final class RemovalReview {
   private static final Logger log = LoggerFactory.getLogger(RemovalReview.class);
@@ -277,7 +277,7 @@ public final class RemovalReview {
     }
     if (!now.swept().isEmpty()) {
       warnings.add(
-          "an application has deleted rows in bulk that other nodes had updated meanwhile (%s), as an expiry job does on a node that lags; %s. To prevent it, run the job after `marmot barrier`, or add the rule `keep TABLE`"
+          "an application has deleted rows in bulk that other nodes had updated meanwhile (%s), as an expiry job does on a node that lags; %s. To prevent it, run the job after `marmot wait`, or add the rule `keep TABLE`"
               .formatted(byTable(now.swept()), remedies));
     }
     failure.ifPresent(warnings::add);

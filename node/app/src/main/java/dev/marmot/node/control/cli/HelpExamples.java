@@ -116,6 +116,8 @@ final class HelpExamples {
       marmot position
       # Read your write on another node, after marmot position printed 1042.
       marmot wait --position 1042 --pane beta:6010
+      # Run an expiry job only on a node that has caught up.
+      marmot wait
       # Compare all nodes.
       marmot verify
       # Repair the nodes that differ from the majority.

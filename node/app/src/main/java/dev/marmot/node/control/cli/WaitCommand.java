@@ -3,12 +3,14 @@ package dev.marmot.node.control.cli;
 import dev.marmot.proto.v1.WaitReply;
 import dev.marmot.proto.v1.WaitRequest;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** {@code marmot wait}. Confined to the main thread. */
 @Command(
-    description = "Waits until the node has applied a position. Exits with 3 on timeout.",
+    description =
+        "Waits until the node has applied a position, or all that a majority has. Exits with 3 on timeout.",
     mixinStandardHelpOptions = true)
 final class WaitCommand extends ReplyCommand {
   private static final Duration MARGIN = Duration.ofSeconds(10);
@@ -16,9 +18,8 @@ final class WaitCommand extends ReplyCommand {
   @Option(
       names = "--position",
       paramLabel = "N",
-      required = true,
-      description = "Output of `marmot position` on another node.")
-  private long position;
+      description = "Output of `marmot position` on another node; default: the newest position.")
+  private @Nullable Long position;
 
   @Option(
       names = "--timeout",
@@ -34,9 +35,11 @@ final class WaitCommand extends ReplyCommand {
   @Override
   ExitCode run() {
     Duration most = Numbers.duration("timeout", timeout);
-    WaitRequest request =
-        WaitRequest.newBuilder().setPosition(position).setTimeoutMillis(most.toMillis()).build();
-    WaitReply reply = node().ask(most.plus(MARGIN), stub -> stub.wait(request));
+    WaitRequest.Builder request = WaitRequest.newBuilder().setTimeoutMillis(most.toMillis());
+    if (position != null) {
+      request.setPosition(position);
+    }
+    WaitReply reply = node().ask(most.plus(MARGIN), stub -> stub.wait(request.build()));
     tell(reply, reply.getPosition());
     return ExitCode.OK;
   }

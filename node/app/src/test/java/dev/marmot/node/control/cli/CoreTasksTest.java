@@ -247,6 +247,7 @@ class CoreTasksTest {
       sql(2, step.get(0));
       assertThat(on(2, "position")).startsWith("1 ").contains(step.get(1));
       assertThat(on(1, "position")).startsWith("0 ");
+      assertThat(on(1, "wait")).startsWith("0 ");
       assertThat(on(1, "barrier")).startsWith("1 ").contains("node 2: " + step.get(1));
       assertThat(on(3, "verify")).startsWith("5 INCOMPLETE").contains("node 2: " + step.get(1));
       sql(2, step.get(2));

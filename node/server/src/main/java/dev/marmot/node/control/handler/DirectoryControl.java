@@ -45,7 +45,8 @@ public final class DirectoryControl implements ServerControl {
     this.calls = new SharedCalls(config, raft, health, meters, history);
     ReplicatedDirectory directory = data.directory;
     PrimaryCalls primary = new PrimaryCalls(raft, data.primaries, data::primary);
-    PositionHandler positions = new PositionHandler(directory, () -> directory.begin().get());
+    PositionHandler positions =
+        new PositionHandler(directory, data.primaries, () -> directory.begin().get());
     DirectoryVerifier verifier = new DirectoryVerifier(raft, directory);
     RemoveHandler removal =
         new RemoveHandler(

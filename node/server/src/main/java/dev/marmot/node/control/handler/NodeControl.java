@@ -67,7 +67,8 @@ public final class NodeControl implements ServerControl {
     this.shards = new ShardsHandler(node.config().self(), node.raft(), node.peers(), node::applied);
 
     PositionHandler positions =
-        PositionHandler.ofDatabase(node.config().self().value(), node.replica(), node.replicator());
+        PositionHandler.ofDatabase(
+            node.config().self().value(), node.replica(), node.primaries(), node.replicator());
     PrimaryCalls primary = new PrimaryHandler(node).calls();
     RemoveHandler removal = removal(node, this::obstacle);
     RoutingHandler routing = new RoutingHandler(node);

@@ -5,6 +5,7 @@ import dev.marmot.node.common.calls.Limits;
 import dev.marmot.node.common.replica.Replica;
 import dev.marmot.node.control.ControlException;
 import dev.marmot.node.control.ControlException.Kind;
+import dev.marmot.node.failover.primary.Primaries;
 import dev.marmot.node.replication.Replicator;
 import dev.marmot.node.replication.RolledBackException;
 import dev.marmot.node.replication.apply.Fencing;
@@ -25,13 +26,16 @@ import java.util.function.Supplier;
  *
  * @param confirm completes with a position that has this node's writes; fails if some were undone
  */
-record PositionHandler(Replica replica, Supplier<CompletionStage<Long>> confirm) {
+record PositionHandler(
+    Replica replica, Primaries primaries, Supplier<CompletionStage<Long>> confirm) {
   /** An application may ask only after its commit was rolled back. */
   private static final Duration AFTER_ROLLBACK = Duration.ofMinutes(1);
 
-  static PositionHandler ofDatabase(int self, Replica replica, Replicator replicator) {
+  static PositionHandler ofDatabase(
+      int self, Replica replica, Primaries primaries, Replicator replicator) {
     return new PositionHandler(
         replica,
+        primaries,
         () -> {
           if (replicator
                   .fencing()
@@ -58,11 +62,14 @@ record PositionHandler(Replica replica, Supplier<CompletionStage<Long>> confirm)
 
   CompletionStage<WaitReply> await(WaitRequest request) {
     Duration timeout = Limits.timeout(request.getTimeoutMillis());
-    return within(
-            replica.reached(request.getPosition()),
-            timeout,
-            "reach position " + request.getPosition())
-        .thenApply(position -> WaitReply.newBuilder().setPosition(position).build());
+    CompletionStage<Long> reached =
+        request.hasPosition()
+            ? within(
+                replica.reached(request.getPosition()),
+                timeout,
+                "reach position " + request.getPosition())
+            : within(primaries.newestPosition().thenCompose(replica::reached), timeout, "catch up");
+    return reached.thenApply(position -> WaitReply.newBuilder().setPosition(position).build());
   }
 
   private CompletionStage<Long> within(
