@@ -1,4 +1,4 @@
-"""The table of docs/reference/performance.md#a-directory: what each kind of change costs with --data-dir."""
+"""The table of docs/reference/performance.md#primary-and-proxy: what each kind of change costs with --data-dir."""
 import argparse
 import contextlib
 import functools

@@ -73,6 +73,9 @@ Exit code 0: measured, whether or not the targets are met.""")
                       help=f"modes; durable; merging; schema ({', '.join(schema.COMPARED)}): run this build too")
     made.add_argument("--postgres", action="store_true",
                       help="modes, durable: run PostgreSQL too (needs Debian's package postgresql)")
+    made.add_argument("--litefs", type=existing_file, metavar="PROGRAM", help="modes: run LiteFS too (needs fuse3)")
+    made.add_argument("--dqlite", type=existing_file, metavar="PROGRAM",
+                      help="modes: run dqlite too; the program is dqlite-demo, from Debian's package go-dqlite")
     made.add_argument("--data-dir", action="store_true", help="durable: run a cluster with --data-dir too")
     made.add_argument("--scale", type=int, default=1, choices=range(1, 16), metavar="TIMES",
                       help="directory: the usual sizes, such as a database of 200 MiB (%(default)s)")

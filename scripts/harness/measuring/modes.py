@@ -1,9 +1,10 @@
-"""The table of docs/reference/performance.md#latency-and-throughput: both modes beside PostgreSQL and another build."""
+"""The table of docs/reference/performance.md#latency-and-throughput: both modes beside their peers and another build."""
 import argparse
 import contextlib
 import multiprocessing
 import os
 import random
+import sqlite3
 import statistics
 import time
 from multiprocessing.synchronize import Event
@@ -12,7 +13,8 @@ from typing import Callable, Sequence
 from ..applications import Applications
 from ..cluster import Cluster, new_nodes
 from ..node import Node, wait
-from .postgres import Postgres, Server, Session
+from . import peers
+from .postgres import Postgres, Server
 from .schema import launcher_of
 from .turns import PRIMARY, Database, Figures, alternate, connect, cpu_seconds, make_primary
 
@@ -68,6 +70,21 @@ def _latencies(members: Sequence[Member], writers: Sequence[Member], commits: in
     return list(dict(arrivals).values())  # Keeps the later of each row's two arrivals.
 
 
+def _own_costs(member: Member, commits: int) -> Figures:
+    """What the application waits for: a commit, and a read by key."""
+    figures = {}
+    with connect(member.db) as db:
+        for name, sql in (("a commit returns", "INSERT INTO single(origin, began, body) VALUES(0, 0, ?)"),
+                          ("a read by key", "SELECT began FROM single WHERE id=(SELECT max(id) FROM single) AND body=?")):
+            samples = []
+            for _ in range(commits):
+                began = time.perf_counter()
+                db.execute(sql, (BODY,))
+                samples.append(1e6 * (time.perf_counter() - began))
+            figures[f"{name}, p50, us"] = statistics.median(samples)
+    return figures
+
+
 def _cpu_per_commit(nodes: Sequence[Node], commits: int, case: str = "") -> Figures:
     """At half the usual rate."""
     groups = {f"CPU time per commit and node{case}, ms": nodes,
@@ -93,7 +110,7 @@ def _from_leader(nodes: Sequence[Node], commits: int) -> Figures:
 
 def _insert(db: Database, numbers: Sequence[int]) -> None:
     rows = [(f"name {number}", 0, BODY) for number in numbers]
-    if isinstance(db, Session):
+    if not isinstance(db, sqlite3.Connection):
         db.copy("bulk(name, n, body)", rows)
     else:
         db.execute("BEGIN IMMEDIATE")
@@ -133,6 +150,7 @@ def _loads(members: Sequence[Member], options: argparse.Namespace) -> Figures:
     if not nodes or PRIMARY in nodes[0].options:
         writers = [Server(members[0].db, number) for number in (1, 2, 3)]
     figures |= _percentiles("latency, three writers", _latencies(members, writers, options.commits))
+    figures |= _own_costs(members[0], options.commits)
     figures["inserts/s"] = _rows_per_second(members, _insert, range(options.rows))
     with connect(members[0].db) as db:
         keys = [key for key, in db.execute("SELECT id FROM bulk WHERE n=0 ORDER BY id")]
@@ -198,6 +216,9 @@ def run(home: str, options: argparse.Namespace) -> None:
         systems: dict[str, Sequence[Member]] = dict(clusters)
         if options.postgres:
             systems["PostgreSQL"] = stack.enter_context(Postgres(SCHEMA)).servers
+        for name, program, peer in ("LiteFS", options.litefs, peers.litefs), ("dqlite", options.dqlite, peers.dqlite):
+            if program:
+                systems[name] = stack.enter_context(peer(program, os.path.join(home, name), SCHEMA))
         for members in systems.values():
             _loads(members, options)
         alternate(systems, options.rounds, lambda members: _loads(members, options))

@@ -8,20 +8,23 @@ from typing import Callable, Mapping, Sequence, TypeVar
 
 from ..node import Node, wait
 from . import report
+from .dqlite import PREFIX, DqliteSession
 from .postgres import Session
 
 PRIMARY = "--writers=primary"
 
 Figures = dict[str, float]
-Database = sqlite3.Connection | Session
+Database = sqlite3.Connection | Session | DqliteSession
 T = TypeVar("T")
 
 
 def connect(address: str) -> contextlib.closing[Database]:
-    """To a PostgreSQL server or a SQLite file."""
+    """To PostgreSQL, dqlite or a SQLite file."""
     db: Database
     if address.startswith("host="):
         db = Session(address)
+    elif address.startswith(PREFIX):
+        db = DqliteSession(address)
     else:
         db = sqlite3.connect(address, timeout=60, isolation_level=None, check_same_thread=False)
         db.execute("PRAGMA synchronous=NORMAL")
