@@ -64,7 +64,7 @@
       <plugin>
         <!--
           Ratis becomes dev.marmot.shaded.ratis before anything is compiled, so that code and tests see the classes
-          that are shipped. The patches are listed in docs/decisions/0003-ratis.md.
+          that are shipped. The patches are listed in docs/internals/decisions.md#ratis.
         -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-shade-plugin</artifactId>

@@ -125,7 +125,7 @@ def token_of(line: str) -> str:
 def found(servers: list[Server], mode: str, third: str = "") -> str:
     """Three commands, the last two at once. Returns the printed one."""
     alpha, beta, gamma = servers[:3]
-    application = next(step for step in steps_of(ROOT / "docs/guides/data-directory.md") if "wsgiref" in step.commands)
+    application = next(step for step in steps_of(ROOT / "docs/concepts/directories.md") if "wsgiref" in step.commands)
     for server in servers:
         server.do(application.commands)
     alpha.do("mkdir shop && sqlite3 shop/shop.db 'CREATE TABLE words(word TEXT PRIMARY KEY)'")

@@ -33,7 +33,7 @@ NO_PROOF = ("not exercised", "slow", "error", "unbounded")  # of a planted bug
 def options():
     """Those of scripts/torture."""
     made = parser("torture", """\
-Checks Marmot's guarantees on real processes, under load and faults: see docs/reference/reliability.md.
+Checks Marmot's guarantees on real processes, under load and faults: see docs/reference/performance.md#reliability.
 
   processes   kills, pauses and restarts of nodes and applications
   operations  joins, removals, moves, drains, resharding, backups, migrations

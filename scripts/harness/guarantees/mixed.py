@@ -1,4 +1,4 @@
-"""The simulator's workloads and oracle on real nodes with default options (docs/internals/simulation.md)."""
+"""The simulator's workloads and oracle on real nodes with default options (docs/internals/testing.md#the-simulator)."""
 import argparse
 import contextlib
 import functools

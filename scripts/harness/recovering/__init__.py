@@ -1,1 +1,1 @@
-"""Follows docs/operations/restore.md on real servers, also through kills."""
+"""Follows docs/operations/recovery.md#undo-a-mistake on real servers, also through kills."""

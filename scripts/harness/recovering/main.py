@@ -26,7 +26,7 @@ from ..tools import Service, conda_program, output
 from . import application
 from .shop import MODES, Shop, get, wipe
 
-STEPS = steps_of(ROOT / "docs/operations/restore.md")
+STEPS = steps_of(ROOT / "docs/operations/recovery.md")
 CREDENTIALS = {"MARMOT_STORE_AWS_ACCESS_KEY_ID": "checker", "MARMOT_STORE_AWS_SECRET_ACCESS_KEY": "secret"}
 ATTEMPTS = 5
 
@@ -206,7 +206,7 @@ def _s3(home: Path, weed: str) -> Iterator[str]:
 def main() -> None:
     """scripts/check recovery."""
     made = command.parser("check recovery", """\
-Follows docs/operations/restore.md as an ordinary user, from the installed archive, in network namespaces. The oracle is
+Follows docs/operations/recovery.md#undo-a-mistake as an ordinary user, from the installed archive, in network namespaces. The oracle is
 the application on a plain directory. Linux, as root; needs iproute2.""")
     drills = ["mistake", "lose_two", "lose_all", "repair", "move"]
     made.add_argument("modes", nargs="*", help=f"of {', '.join(MODES)} (all three)")

@@ -1,4 +1,4 @@
-"""Django under gunicorn, as docs/guides/django.md deploys it."""
+"""Django under gunicorn, as docs/guides/frameworks.md#django deploys it."""
 import os
 import shutil
 from pathlib import Path
@@ -47,7 +47,7 @@ class DjangoBlog(Blog):
             folder.mkdir()
         output(*self._command(first, "-m", "django", "startproject", "shop", "."))
         with open(project / "shop/settings.py", "a", encoding="utf-8") as settings:
-            settings.write(block_of_guide("django.md", "python") + SETTINGS)
+            settings.write(block_of_guide("frameworks.md", "python") + SETTINGS)
         output(*self._command(first, "-m", "django", "startapp", "blog"))
         for name in ("models.py", "urls.py"):
             shutil.copy(Path(__file__).with_name(f"django_{name}"), project / "blog" / name)

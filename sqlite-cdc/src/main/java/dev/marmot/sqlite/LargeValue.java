@@ -8,8 +8,8 @@ import java.util.HexFormat;
 import java.util.List;
 
 /**
- * A TEXT or BLOB that a row names by the SHA-256 of its bytes (docs/internals/values.md). It equals
- * the same value in an array. Immutable.
+ * A TEXT or BLOB that a row names by the SHA-256 of its bytes
+ * (docs/internals/sqlite.md#large-values). It equals the same value in an array. Immutable.
  *
  * @param digest in lower-case hex
  */

@@ -4,7 +4,7 @@ import dev.marmot.proto.v1.FileEntry;
 import java.util.ArrayList;
 import java.util.List;
 
-/** How large a directory may be (docs/reference/directory.md#limits). Stateless. */
+/** How large a directory may be (docs/concepts/directories.md#limits). Stateless. */
 final class DirectoryLimits {
   /** The places of a cut's pieces must fit one entry of the order log. */
   static final long CUT_BYTES = 16L << 30;

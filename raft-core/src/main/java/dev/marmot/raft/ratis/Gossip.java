@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Nodes tell each other where all of them are, so that one address that is right finds the others
- * (docs/internals/raft.md#addresses). Only nodes that prove who they are do so. Thread-safe.
+ * (docs/internals/protocol.md#raft). Only nodes that prove who they are do so. Thread-safe.
  */
 final class Gossip {
   private static final Logger log = LoggerFactory.getLogger(Gossip.class);

@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Hands this node's logs to a voter that can serve more of the others, as when one link is cut or
- * this disk hangs (docs/internals/raft.md#links). Thread-safe; works on the timer thread.
+ * this disk hangs (docs/internals/protocol.md#raft). Thread-safe; works on the timer thread.
  */
 final class LinkWatch {
   private static final Logger logger = LoggerFactory.getLogger(LinkWatch.class);

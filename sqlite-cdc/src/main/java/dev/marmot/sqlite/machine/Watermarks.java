@@ -9,8 +9,8 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Moves the origins' watermarks with the order log (docs/internals/conflicts.md#watermarks).
- * Confined to one apply transaction.
+ * Moves the origins' watermarks with the order log (docs/internals/merging.md#watermarks). Confined
+ * to one apply transaction.
  */
 final class Watermarks {
   private final ApplyTransaction tx;

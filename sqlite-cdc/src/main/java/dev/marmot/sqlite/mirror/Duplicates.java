@@ -16,7 +16,7 @@ import java.util.Map;
 
 /**
  * Recognises two inserts that mean one row, as those of a find-or-create
- * (docs/reference/conflicts.md#duplicates). Confined to one transaction of a mirror.
+ * (docs/concepts/conflicts.md#duplicates). Confined to one transaction of a mirror.
  */
 record Duplicates(ApplyTransaction tx, ChangeSet changes) {
   private static final SqliteValue ZERO = new SqliteValue.Int(0);

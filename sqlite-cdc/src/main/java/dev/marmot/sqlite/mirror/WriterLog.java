@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The writers behind the {@link WriterWindow}, and how far back they are kept
- * (docs/internals/conflicts.md#lagging-nodes). Confined to the applier thread.
+ * (docs/internals/merging.md#watermarks). Confined to the applier thread.
  *
  * <p>The <i>recent</i> writers have the newest {@link ProtocolRules#windowKeys} keys, and are in
  * memory. Older ones stay in the file while a watermark needs them. Both limits are a function of

@@ -173,7 +173,7 @@ class VerifyCampaign {
     assertThat(absent.exitCode()).isEqualTo(3);
   }
 
-  /** As docs/operations/backup.md says. */
+  /** As docs/operations/backups.md says. */
   private static void runningCluster_isResetToASnapshot(Cluster cluster, Path directory)
       throws Exception {
     Tools.sqlite(cluster.node(1).database(), "DELETE FROM accounts;");

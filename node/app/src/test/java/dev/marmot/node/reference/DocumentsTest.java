@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 class DocumentsTest {
   private static final Path PROTOCOL = Path.of("docs/internals/protocol.md");
   private static final Path ARCHITECTURE = Path.of("docs/internals/architecture.md");
-  private static final Path RATIS = Path.of("docs/decisions/0003-ratis.md");
+  private static final Path RATIS = Path.of("docs/internals/decisions.md");
   private static final Path MAP = Path.of("docs/README.md");
 
   private static final Pattern LINK = Pattern.compile("]\\(([^)\\s]+)\\)");

@@ -82,8 +82,7 @@ class ManualStyleTest {
   }
 
   private static List<Path> pagesForUsers() {
-    return SourceTree.files(
-        path -> path.matches("(README|CHANGELOG|docs/(?!internals/|decisions/).*)\\.md"));
+    return SourceTree.files(path -> path.matches("(README|CHANGELOG|docs/(?!internals/).*)\\.md"));
   }
 
   private static Stream<String> violations(String page) {

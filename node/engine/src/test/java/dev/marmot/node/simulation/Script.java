@@ -12,7 +12,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * A situation that nodes play, told in short lines (docs/internals/testing.md#scripts). Immutable.
+ * A situation that nodes play, told in short lines (docs/internals/testing.md#the-protocol).
+ * Immutable.
  *
  * @param reason why the situation is told
  * @param lines what happens, and what must hold

@@ -9,7 +9,7 @@ import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** All that a script can say (docs/internals/testing.md#scripts). Stateless. */
+/** All that a script can say (docs/internals/testing.md#the-protocol). Stateless. */
 final class ScriptPhrases {
   /** What the words in capitals stand for. */
   private static final Map<String, String> WORDS =

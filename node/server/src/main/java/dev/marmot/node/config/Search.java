@@ -3,7 +3,7 @@ package dev.marmot.node.config;
 import java.util.Locale;
 
 /**
- * Where a node looks for the others (docs/operations/discovery.md). Immutable.
+ * Where a node looks for the others (docs/operations/setup.md#containers). Immutable.
  *
  * @param name of the DNS, or a path
  * @param port for addresses that have none

@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Where the members are now. Raft knows each by the address that it had when it became one; a
  * member that moves says so itself, with a higher version than before
- * (docs/internals/raft.md#addresses). Thread-safe.
+ * (docs/internals/protocol.md#raft). Thread-safe.
  */
 public final class AddressBook {
   private static final Logger log = LoggerFactory.getLogger(AddressBook.class);

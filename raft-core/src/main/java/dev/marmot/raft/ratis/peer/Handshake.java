@@ -32,7 +32,7 @@ import javax.net.ssl.SSLSocketFactory;
 
 /**
  * The beginning of a connection between nodes, at either end: TLS, the greeting, the proofs of the
- * cluster secret (docs/decisions/0010-trust.md). No call is read or sent before it is over.
+ * cluster secret (docs/internals/decisions.md#trust). No call is read or sent before it is over.
  * Confined to the thread that begins the connection; that one closes the socket when it fails.
  */
 final class Handshake {

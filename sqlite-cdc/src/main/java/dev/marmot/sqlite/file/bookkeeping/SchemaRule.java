@@ -2,7 +2,7 @@ package dev.marmot.sqlite.file.bookkeeping;
 
 /**
  * Rules of schema changes that the simulation leaves out one by one, to show that it would notice
- * (docs/decisions/0008-rules-can-be-left-out.md). A node keeps all.
+ * (docs/internals/decisions.md#rules-have-switches). A node keeps all.
  */
 public enum SchemaRule {
 

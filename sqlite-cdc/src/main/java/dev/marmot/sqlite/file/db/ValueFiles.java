@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A directory with the bytes of large values, each in a file that is named after its digest
- * (docs/internals/values.md). A file is whole and durable once it has that name. Thread-safe.
+ * (docs/internals/sqlite.md#large-values). A file is whole and durable once it has that name.
+ * Thread-safe.
  */
 public final class ValueFiles implements LargeValues {
 

@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The SQLite file that lists removed rows (docs/internals/conflicts.md#removed-rows). It is open
+ * The SQLite file that lists removed rows (docs/internals/merging.md#the-conflict-log). It is open
  * only during a call, and is created again if the operator deletes it. Not thread-safe.
  */
 public final class RemovalLedger {

@@ -21,8 +21,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The settings that all nodes use (docs/reference/keys.md#settings). The order log changes them,
- * and the file stores them. A cluster of format 3 or earlier has none. Immutable.
+ * The settings that all nodes use (docs/concepts/keys.md#settings). The order log changes them, and
+ * the file stores them. A cluster of format 3 or earlier has none. Immutable.
  *
  * @param version 0 for the options with which the file's first node began; then counts the changes
  * @param founders the nodes that take keys before the order log knows them

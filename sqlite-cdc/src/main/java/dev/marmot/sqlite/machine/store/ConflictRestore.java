@@ -25,7 +25,7 @@ import java.util.stream.Collectors;
 
 /**
  * Writes entries of the conflict log back as an application would, and logs what they replace in
- * the same transaction (docs/internals/conflicts.md#restores). A refusal is an {@link
+ * the same transaction (docs/internals/merging.md#the-conflict-log). A refusal is an {@link
  * IllegalArgumentException} with the reason and a remedy. Thread-safe.
  */
 public final class ConflictRestore {

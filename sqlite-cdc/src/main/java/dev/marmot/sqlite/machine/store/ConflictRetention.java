@@ -35,8 +35,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the conflict log within its limits (docs/internals/conflicts.md#retention): evicts noise,
- * moves lost rows to the archive, and deletes archive files only after a warning. Thread-safe.
+ * Keeps the conflict log within its limits (docs/internals/merging.md#the-conflict-log): evicts
+ * noise, moves lost rows to the archive, and deletes archive files only after a warning.
+ * Thread-safe.
  */
 public final class ConflictRetention {
   private static final Logger log = LoggerFactory.getLogger(ConflictRetention.class);

@@ -30,9 +30,9 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
 /**
- * Logs the row versions that a restore replaces (docs/internals/conflicts.md#restores). The change
- * log names every row that the transaction has touched, and a second connection still sees their
- * former versions. Confined to one write transaction.
+ * Logs the row versions that a restore replaces (docs/internals/merging.md#the-conflict-log). The
+ * change log names every row that the transaction has touched, and a second connection still sees
+ * their former versions. Confined to one write transaction.
  */
 final class ReplacedRows {
   private final RandomGenerator identities = new SecureRandom();

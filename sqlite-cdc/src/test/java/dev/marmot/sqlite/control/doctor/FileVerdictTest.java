@@ -102,8 +102,8 @@ class FileVerdictTest {
 
     assertThat(verdict.lines()).filteredOn(line -> line.startsWith("Warning, ")).hasSize(3);
     assertFilter(verdict, "include_name=", "reference/sqlite.md");
-    assertFilter(verdict, "ActiveRecord::", "guides/rails.md");
-    assertFilter(verdict, "tablesFilter:", "guides/nodejs.md");
+    assertFilter(verdict, "ActiveRecord::", "guides/frameworks.md");
+    assertFilter(verdict, "tablesFilter:", "guides/frameworks.md");
   }
 
   private static void assertFilter(FileVerdict verdict, String start, String page)

@@ -7,7 +7,7 @@ import java.util.Set;
 
 /**
  * Deletes the files of the large values that nothing names any more
- * (docs/internals/values.md#files). Confined to one thread.
+ * (docs/internals/sqlite.md#large-values). Confined to one thread.
  */
 public final class ValueSweep {
   private final SqliteReplicaStore store;

@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * Chooses the large values whose bytes travel with a change set (docs/internals/values.md#sending).
- * Confined to one epoch of the origin.
+ * Chooses the large values whose bytes travel with a change set
+ * (docs/internals/sqlite.md#large-values). Confined to one epoch of the origin.
  */
 final class NewValues {
   /** Of so many rows, a primary remembers what it has sent. */

@@ -6,7 +6,7 @@ import java.util.OptionalLong;
 
 /**
  * Finds the watermarks that an origin announces in one epoch
- * (docs/internals/conflicts.md#watermarks). Confined to the origin's thread, unless a method says
+ * (docs/internals/merging.md#watermarks). Confined to the origin's thread, unless a method says
  * otherwise.
  */
 final class OwnWatermark {

@@ -26,8 +26,8 @@ import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 
 /**
- * Runs one schedule (docs/internals/simulation.md). In each round the applications write while
- * faults strike; then the faults end, the cluster must become idle, and the oracle judges it.
+ * Runs one schedule (docs/internals/testing.md#the-simulator). In each round the applications write
+ * while faults strike; then the faults end, the cluster must become idle, and the oracle judges it.
  */
 final class Simulator implements AutoCloseable {
   private static final int ROUNDS = 8;

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Judges one round by replaying the applications' commits on a plain SQLite file
- * (docs/internals/simulation.md#the-oracle). It exempts no row, and knows nothing of change sets or
+ * (docs/internals/testing.md#the-simulator). It exempts no row, and knows nothing of change sets or
  * of the order log.
  */
 final class Oracle {

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The counts of docs/internals/tuning.md#one-commit, with default options. */
+/** The counts of docs/internals/decisions.md#speed, with default options. */
 @Tag("ci")
 final class CommitCostTest {
   private static final int COMMITS = 16;

@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Asks the leader of the order log once a second which sinks this node feeds, and does so
- * (docs/internals/feed.md#turns). Thread-safe; works on a thread of its own.
+ * (docs/internals/backups.md#the-feed). Thread-safe; works on a thread of its own.
  */
 final class Duties implements AutoCloseable {
   static final PeerMethod<TurnsRequest, TurnsReply> TURNS =

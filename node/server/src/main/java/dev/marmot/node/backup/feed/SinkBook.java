@@ -20,7 +20,7 @@ import java.util.function.BinaryOperator;
 
 /**
  * What this node knows of the cluster's sinks. Nodes merge their books in any order, and come to
- * the same (docs/internals/feed.md#turns). Thread-safe.
+ * the same (docs/internals/backups.md#the-feed). Thread-safe.
  */
 final class SinkBook {
   /** Before all that any spool keeps. */

@@ -11,7 +11,7 @@ import java.util.TreeMap;
 /**
  * How the leader of the order log deals out the sinks: each stays with its node as long as that
  * asks for it. Nothing is lost if two nodes feed one sink for a moment, so this needs no log
- * (docs/internals/feed.md#turns). Confined to its caller's lock.
+ * (docs/internals/backups.md#the-feed). Confined to its caller's lock.
  */
 final class Turns {
   /** A node that was not heard for so long has stopped feeding. */

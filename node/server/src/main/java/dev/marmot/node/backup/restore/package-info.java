@@ -1,6 +1,6 @@
 /**
  * Restores a backup into the running cluster, and manages what a node has set aside
- * (docs/internals/restore.md).
+ * (docs/internals/backups.md#restores).
  */
 @NullMarked
 package dev.marmot.node.backup.restore;

@@ -22,7 +22,7 @@ import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
 
-/** A snapshot store (docs/operations/snapshot-store.md). Immutable; calls block. */
+/** A snapshot store (docs/operations/backups.md#continuous-backup). Immutable; calls block. */
 public record Archive(ObjectStore store, Packing packing) {
   static final int PART_BYTES = 64 << 20;
 

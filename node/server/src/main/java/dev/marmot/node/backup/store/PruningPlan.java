@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What is proved unused in one history (docs/internals/store.md). Nothing is in it only because a
- * listing lacks something else. Immutable.
+ * What is proved unused in one history (docs/internals/backups.md#pruning). Nothing is in it only
+ * because a listing lacks something else. Immutable.
  *
  * @param files descriptions, parts and changes
  * @param obstacle the error to report once the files are deleted

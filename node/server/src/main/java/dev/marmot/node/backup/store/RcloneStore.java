@@ -11,7 +11,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A store on another machine, through the program rclone (docs/decisions/0012-stores.md).
+ * A store on another machine, through the program rclone (docs/internals/decisions.md#rclone).
  * Thread-safe.
  */
 final class RcloneStore implements ObjectStore {

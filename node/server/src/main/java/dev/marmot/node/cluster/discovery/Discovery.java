@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Finds a node's own address and the other nodes before it starts, and tries until it has
- * (docs/operations/discovery.md). Confined to the starting thread.
+ * (docs/operations/setup.md#containers). Confined to the starting thread.
  */
 public final class Discovery {
   private static final Logger log = LoggerFactory.getLogger(Discovery.class);

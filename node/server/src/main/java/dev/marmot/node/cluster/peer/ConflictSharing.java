@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Has other nodes fetch this node's conflict log, which holds the only copy of a write that lost
- * before it was sent (docs/internals/conflicts.md#confirmation). Thread-safe.
+ * before it was sent (docs/internals/merging.md#the-conflict-log). Thread-safe.
  */
 public final class ConflictSharing implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ConflictSharing.class);

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Compares this node's options with the cluster's settings, and changes a setting once all servers
- * run with the same other value (docs/reference/keys.md#settings). Thread-safe.
+ * run with the same other value (docs/concepts/keys.md#settings). Thread-safe.
  */
 public final class SettingsWatch implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(SettingsWatch.class);

@@ -1,5 +1,5 @@
 /**
- * A member that votes and has no database (docs/operations/membership.md).
+ * A member that votes and has no database (docs/operations/members.md).
  *
  * <p>With two servers and a witness, a commit may be on one server and the witness only. A server
  * compacts its logs by its own file, and a witness cannot make a snapshot. So the witness keeps

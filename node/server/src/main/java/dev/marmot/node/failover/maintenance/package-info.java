@@ -1,6 +1,6 @@
 /**
  * Keeps the application stopped in the whole cluster, for an operator or a restore
- * (docs/internals/restore.md).
+ * (docs/internals/backups.md#restores).
  */
 @NullMarked
 package dev.marmot.node.failover.maintenance;

@@ -1,5 +1,5 @@
 /**
- * The HTTP proxy in front of the application (docs/reference/proxy.md).
+ * The HTTP proxy in front of the application (docs/concepts/proxy.md).
  *
  * <p>Main type: {@link dev.marmot.node.failover.proxy.HttpProxy}, which is thread-safe. Everything
  * else is confined to one event loop.

@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Stores events in a JetStream stream, in order (docs/internals/feed.md#nats). Confined to one
+ * Stores events in a JetStream stream, in order (docs/internals/backups.md#nats). Confined to one
  * thread.
  *
  * <p>An event counts as stored only when this stream has answered with its sequence number. No
