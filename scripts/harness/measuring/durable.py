@@ -7,6 +7,7 @@ import selectors
 import shutil
 import socket
 import socketserver
+import sqlite3
 import statistics
 import threading
 import time
@@ -137,6 +138,7 @@ def _bulk_rows_per_second(site: Site) -> float:
             wait(lambda: db.execute("SELECT min(replay_lsn) >= ? FROM pg_stat_replication", end).fetchone()[0],
                  "the standbys", 60, 0.005)
         else:
+            assert isinstance(db, sqlite3.Connection)
             for batch in batches:
                 db.execute("BEGIN IMMEDIATE")
                 db.executemany("INSERT INTO note(body) VALUES(?)", batch)

@@ -1,4 +1,4 @@
-"""The table of docs/reference/performance.md#latency-and-throughput: both modes beside their peers and another build."""
+"""The table of docs/reference/performance.md#latency-and-throughput: both modes beside peers and another build."""
 import argparse
 import contextlib
 import multiprocessing
@@ -75,7 +75,8 @@ def _own_costs(member: Member, commits: int) -> Figures:
     figures = {}
     with connect(member.db) as db:
         for name, sql in (("a commit returns", "INSERT INTO single(origin, began, body) VALUES(0, 0, ?)"),
-                          ("a read by key", "SELECT began FROM single WHERE id=(SELECT max(id) FROM single) AND body=?")):
+                          ("a read by key",
+                           "SELECT began FROM single WHERE id=(SELECT max(id) FROM single) AND body=?")):
             samples = []
             for _ in range(commits):
                 began = time.perf_counter()

@@ -23,13 +23,6 @@ final class UnsupportedWrites {
   /** A larger row is read in slices of about this size, so that it need not fit the heap. */
   private static final int SLICE_BYTES = 8 << 20;
 
-  /** Gives a row once for each slice that its size allows. */
-  private static final String ROWS =
-      """
-      WITH RECURSIVE __marmot_slice(at) AS (
-        SELECT 1 UNION ALL SELECT at+%1$d FROM __marmot_slice WHERE at<%2$d)
-      SELECT %3$s FROM main.%4$s AS t NOT INDEXED CROSS JOIN __marmot_slice AS s WHERE s.at<=%5$s""";
-
   /** An ordinary table itself, or those in which a virtual one keeps its rows. */
   private static final String STORES =
       """
@@ -83,10 +76,15 @@ final class UnsupportedWrites {
           Statements.number(
               connection,
               "SELECT max(%s) FROM main.%s AS t NOT INDEXED".formatted(size, Sql.quote(table)));
+      // Gives a row once for each slice that its size allows.
       try (Query rows =
           new Query(
               connection,
-              ROWS.formatted(slice, longest - slice + 1, values, Sql.quote(table), size + "+1"))) {
+              """
+      WITH RECURSIVE __marmot_slice(at) AS (
+        SELECT 1 UNION ALL SELECT at+%1$d FROM __marmot_slice WHERE at<%2$d)
+      SELECT %3$s FROM main.%4$s AS t NOT INDEXED CROSS JOIN __marmot_slice AS s WHERE s.at<=%5$s"""
+                  .formatted(slice, longest - slice + 1, values, Sql.quote(table), size + "+1"))) {
         rows.forEach(
             row ->
                 digest[0] =

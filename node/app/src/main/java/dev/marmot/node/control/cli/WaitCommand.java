@@ -10,7 +10,7 @@ import picocli.CommandLine.Option;
 /** {@code marmot wait}. Confined to the main thread. */
 @Command(
     description =
-        "Waits until the node has applied a position, or all that a majority has. Exits with 3 on timeout.",
+        "Waits until the node has caught up, or has applied a position. Exits with 3 on timeout.",
     mixinStandardHelpOptions = true)
 final class WaitCommand extends ReplyCommand {
   private static final Duration MARGIN = Duration.ofSeconds(10);

@@ -32,7 +32,7 @@ final class WarmUpCommand implements Callable<Integer> {
     for (String words : List.of("--help", "status --pane %s", "status --json --pane %s")) {
       if (Main.run(own, words.formatted(pane).split(" ", -1)) != ExitCode.OK.number()) {
         throw new IllegalStateException(
-            "cannot warm up: `marmot %s` has failed".formatted(words.formatted(pane)));
+            "cannot warm up: the command has failed: " + words.formatted(pane));
       }
     }
   }
