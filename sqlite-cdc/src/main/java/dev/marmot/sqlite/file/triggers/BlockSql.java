@@ -132,7 +132,8 @@ public final class BlockSql {
   static void drop(Connection connection) throws SQLException {
     for (String view : List.of(INSERT, UPDATE, COUNT, MOVE)) {
       Statements.execute(connection, "DROP VIEW IF EXISTS main." + view);
-    }    // In a stored snapshot of format 3, these are on the table of blocks.
+    }
+    // In a stored snapshot of format 3, these are on the table of blocks.
     for (String trigger : List.of("__marmot__hop", "__marmot__peek")) {
       Statements.execute(connection, "DROP TRIGGER IF EXISTS main." + trigger);
     }
