@@ -1,6 +1,8 @@
 package dev.marmot.node.common.replica;
 
+import dev.marmot.sqlite.ReplicaState.LastApplied;
 import dev.marmot.sqlite.WriterTerm;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -10,6 +12,11 @@ import java.util.function.Supplier;
 public interface WritableReplica extends Replica {
   /** The last term that it has applied. */
   WriterTerm term();
+
+  /** The newest change set that it has applied of each node, if several can write. */
+  default Map<Integer, LastApplied> applied() {
+    return Map.of();
+  }
 
   /** Sets who is woken by a new term; it must not block. */
   void onTerm(Runnable wake);

@@ -11,11 +11,13 @@ import dev.marmot.node.replication.origin.Origin;
 import dev.marmot.proto.v1.KnownLife;
 import dev.marmot.raft.NodeId;
 import dev.marmot.sqlite.ReplicaState;
+import dev.marmot.sqlite.ReplicaState.LastApplied;
 import dev.marmot.sqlite.WriterTerm;
 import dev.marmot.sqlite.file.db.WaitingClients;
 import dev.marmot.sqlite.machine.store.SqliteReplicaStore;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -151,6 +153,11 @@ public final class DatabaseReplica implements WritableReplica {
   @Override
   public WriterTerm term() {
     return replicator.state().writers();
+  }
+
+  @Override
+  public Map<Integer, LastApplied> applied() {
+    return replicator.state().last();
   }
 
   @Override

@@ -50,6 +50,7 @@ final class RoleKeeper implements AutoCloseable {
   private final LeaseVoter voter;
   private final WriteFence fence;
   private final Loop loop;
+  private final SoleWriter soleWriter = new SoleWriter();
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private volatile Consumer<Election.Situation> onStep = situation -> {};
   private volatile View view = new View(WriterRole.STANDBY, Optional.empty(), 0, false, false);
@@ -117,7 +118,7 @@ final class RoleKeeper implements AutoCloseable {
   private long step() {
     WriterTerm term = term();
 
-    raft.preferLeader(view.primary());
+    raft.preferLeader(view.primary().or(() -> soleWriter.look(Lease.now(), replica.applied())));
     Set<Integer> voters = fitness.voters();
     replaceable = fitness.isReplaceable(voters);
     boolean sound = fitness.fault().or(replica::stall).isEmpty();
