@@ -245,6 +245,7 @@ public final class PaneClient implements AutoCloseable {
 
   @Override
   public void close() {
-    var unused = vertx.close();
+    // Java delays its exit by 0.3 s while a thread waits for a socket.
+    vertx.close().toCompletionStage().toCompletableFuture().join();
   }
 }
