@@ -515,7 +515,10 @@ public final class Decider {
         insert.inserted()
             ? forgotten || insert.over()
             : forgotten && insert.over() && sent.formerKey(insert) != null;
-    return history.isInserted(stored) || history.isMisplaced(stored) || (wasFree && !isOwn(stored));
+    return history.isInserted(stored)
+        || history.isMisplaced(stored)
+        || (insert.inserted() && history.isBack(stored))
+        || (wasFree && !isOwn(stored));
   }
 
   private boolean isOwn(RowImage stored) {
