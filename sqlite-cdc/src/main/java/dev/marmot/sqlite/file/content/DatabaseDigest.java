@@ -50,7 +50,7 @@ public final class DatabaseDigest {
 
   private static String of(Connection connection, TableSchema table) throws SQLException {
     try (TableScan scan = new TableScan(connection, table)) {
-      TableHash all = scan.hash(row -> true);
+      TableHash all = scan.hash(_ -> true);
       return all.rows() + ":" + all.hash();
     }
   }

@@ -220,7 +220,7 @@ public final class InitialContent implements AutoCloseable {
       throws SQLException {
     TableHash hash;
     try (TableScan scan = new TableScan(connection, table)) {
-      hash = scan.hash(row -> counts(row.key()));
+      hash = scan.hash(InitialContent::counts);
     }
     return new TableContent(
         Sql.fold(table.name()),

@@ -250,13 +250,13 @@ public final class Reading implements AutoCloseable {
     TableHash.Sum sum = new TableHash.Sum(TableHashes.BUCKETS);
     each(
         table,
-        (image, hash) -> {
+        (_, keyHash, hash) -> {
           if (abandoned) {
             throw new IllegalStateException("cannot compare: the comparison was cancelled");
           }
-          hashedRows.incrementAndGet();
-          if (!without.contains(image.keyHash())) {
-            sum.add(TableHashes.bucket(image.keyHash()), hash);
+          hashedRows.setRelease(hashedRows.getPlain() + 1);
+          if (without.isEmpty() || !without.contains(keyHash)) {
+            sum.add(TableHashes.bucket(keyHash), hash);
           } else {
             undecidedTables.add(Sql.fold(table.name()));
           }
@@ -265,27 +265,25 @@ public final class Reading implements AutoCloseable {
   }
 
   /**
-   * The rows of one bucket, in no order, of large ones only the keys; reads the whole table.
+   * The keys of some rows, in no order, each with the hash of its row; reads the whole table.
    *
    * @param table its name in any case; nothing is read when there is no such table here
    */
-  public void rows(String table, int bucket, Consumer<RowImage> reader) {
-    rows(table, keyHash -> TableHashes.bucket(keyHash) == bucket, reader);
-  }
-
-  /** The same for the rows of the key hashes that the caller wants. */
-  public void rows(String table, LongPredicate keyHashes, Consumer<RowImage> reader) {
+  public void rows(String table, LongPredicate keyHashes, BiConsumer<RowImage, String> reader) {
     var unused =
         get(
             "read table " + table,
             () -> {
               for (TableSchema known : tables) {
                 if (Sql.fold(known.name()).equals(Sql.fold(table))) {
+                  TableShape shape = known.shape();
                   each(
                       known,
-                      (image, hash) -> {
-                        if (keyHashes.test(image.keyHash())) {
-                          reader.accept(image);
+                      (key, keyHash, hash) -> {
+                        if (keyHashes.test(keyHash)) {
+                          reader.accept(
+                              new RowImage(shape, key, List.of(), true, false, keyHash),
+                              hash.toString());
                         }
                       });
                 }
@@ -294,50 +292,32 @@ public final class Reading implements AutoCloseable {
             });
   }
 
-  /** Hash of a row of this file, to compare it with another node's. */
-  public String hash(RowImage image) {
-    for (TableSchema table : tables) {
-      if (table.shape().equals(image.shape())) {
-        return new RowHash(table).of(image.key(), image.values()).toString();
-      }
-      if (Sql.fold(table.name()).equals(Sql.fold(image.table()))
-          && image.shape().columns().isEmpty()) {
-        return get("hash a row of table " + table.name(), () -> hash(table, image.key()));
-      }
-    }
-    throw new IllegalArgumentException(
-        "cannot hash a row of table " + image.table() + ": it is of another shape; read it again");
-  }
-
-  private String hash(TableSchema table, List<SqliteValue> key) throws SQLException {
-    try (RowReader reader = RowReader.upTo(connection, table, TableScan.SLICE_BYTES);
-        TableScan scan = new TableScan(connection, table)) {
-      StoredRow row = reader.find(key);
-      return row == null ? "" : scan.hash(row).toString();
-    }
+  private interface RowVisitor {
+    void visit(List<SqliteValue> key, long keyHash, HashValue128 hash);
   }
 
   /** Every row that the order log put into the table, waiting ones included. */
-  private void each(TableSchema table, BiConsumer<RowImage, HashValue128> visitor)
-      throws SQLException {
+  private void each(TableSchema table, RowVisitor visitor) throws SQLException {
     CanonicalKey keys = keys(table);
     Set<Long> parked = new HashSet<>();
     parked(table, image -> parked.add(image.keyHash()));
     long[] inherited = inherited(table);
-    TableShape shape = table.shape();
     try (TableScan scan = new TableScan(connection, table)) {
       scan.forEach(
-          (stored, rowHash) -> {
-            if (!stored.key().contains(SqliteValue.Null.NULL)) {
-              long hash = keys.keyHash(keys.encode(stored.key()));
-              if ((parked.isEmpty() || !parked.contains(hash)) && !isAmong(inherited, stored)) {
-                visitor.accept(stored.image(shape, hash), rowHash);
+          (key, rowHash) -> {
+            if (!key.contains(SqliteValue.Null.NULL)) {
+              long hash = keys.keyHash(keys.encode(key));
+              if ((parked.isEmpty() || !parked.contains(hash)) && !isAmong(inherited, key)) {
+                visitor.visit(key, hash, rowHash);
               }
             }
           });
     }
     RowHash rowHash = new RowHash(table);
-    parked(table, image -> visitor.accept(image, rowHash.of(image.key(), image.values())));
+    parked(
+        table,
+        image ->
+            visitor.visit(image.key(), image.keyHash(), rowHash.of(image.key(), image.values())));
   }
 
   /** They are not in the order log, and no repair may take their absence elsewhere for a delete. */
@@ -350,8 +330,8 @@ public final class Reading implements AutoCloseable {
     }
   }
 
-  private static boolean isAmong(long[] rowids, StoredRow row) {
-    return row.key().get(0) instanceof SqliteValue.Int rowid
+  private static boolean isAmong(long[] rowids, List<SqliteValue> key) {
+    return key.get(0) instanceof SqliteValue.Int rowid
         && Arrays.binarySearch(rowids, rowid.value()) >= 0;
   }
 

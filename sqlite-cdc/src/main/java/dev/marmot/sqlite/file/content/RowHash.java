@@ -6,11 +6,14 @@ import com.dynatrace.hash4j.hashing.Hasher128;
 import com.dynatrace.hash4j.hashing.Hashing;
 import dev.marmot.sqlite.LargeValue;
 import dev.marmot.sqlite.SqliteValue;
+import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.db.ValueBytes;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
+import java.sql.SQLException;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /**
@@ -28,6 +31,7 @@ public final class RowHash {
 
   private final int[] order;
   private final HashStream128 stream = stream();
+  private final Consumer<SqliteValue> appending = value -> append(value, stream);
 
   RowHash(TableSchema table) {
     List<String> columns = table.columns();
@@ -83,6 +87,14 @@ public final class RowHash {
   /** Stored hashes have the highest byte first. */
   private static void appendNumber(byte tag, long number, HashStream128 hash) {
     hash.putByte(tag).putLong(Long.reverseBytes(number));
+  }
+
+  /** Of a row that has its key, and then its other columns {@linkplain #ordered as they count}. */
+  HashValue128 of(List<SqliteValue> key, Query.Row row) throws SQLException {
+    stream.reset();
+    key.forEach(appending);
+    row.forEachValue(key.size(), order.length, appending);
+    return stream.get();
   }
 
   HashValue128 of(List<SqliteValue> key, List<SqliteValue> values) {

@@ -12,6 +12,7 @@ import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Predicate;
@@ -49,7 +50,7 @@ public final class TableScan implements AutoCloseable {
     this.rowHash = new RowHash(table);
   }
 
-  /** Reads the table once. Of a row that is larger than a slice, only the key is given. */
+  /** Reads the table once. */
   public void forEach(Visitor visitor) throws SQLException {
     OptionalLong read = table.shadow().isEmpty() ? forEachSmall(visitor) : OptionalLong.of(0);
     if (read.isEmpty()) {
@@ -60,7 +61,7 @@ public final class TableScan implements AutoCloseable {
       all.forEach(
           row -> {
             StoredRow stored = reader.read(row);
-            visitor.visit(stored, hash(stored));
+            visitor.visit(stored.key(), hash(stored));
           });
     }
   }
@@ -73,7 +74,7 @@ public final class TableScan implements AutoCloseable {
     int keys = RowReader.keyArity(table);
     int columns = table.columns().size();
     String names =
-        Stream.concat(RowReader.keyNames(table).stream(), table.columns().stream())
+        Stream.concat(RowReader.keyNames(table).stream(), rowHash.ordered(table.columns()).stream())
             .map(name -> "t." + Sql.quote(name))
             .collect(Collectors.joining(","));
     String sql =
@@ -86,8 +87,8 @@ public final class TableScan implements AutoCloseable {
       try {
         all.forEach(
             row -> {
-              StoredRow stored = new StoredRow(row.values(0, keys), row.values(keys, columns), 0);
-              visitor.visit(stored, rowHash.of(stored.key(), stored.values()));
+              List<SqliteValue> key = row.values(0, keys);
+              visitor.visit(key, rowHash.of(key, row));
               read[0]++;
             });
       } finally {
@@ -102,19 +103,19 @@ public final class TableScan implements AutoCloseable {
     }
   }
 
-  /** The hash of those rows that count. */
-  TableHash hash(Predicate<StoredRow> counts) throws SQLException {
+  /** The hash of the rows whose keys count. */
+  TableHash hash(Predicate<List<SqliteValue>> counts) throws SQLException {
     TableHash.Sum sum = new TableHash.Sum(1);
     forEach(
-        (row, hash) -> {
-          if (counts.test(row)) {
+        (key, hash) -> {
+          if (counts.test(key)) {
             sum.add(0, hash);
           }
         });
     return sum.total();
   }
 
-  HashValue128 hash(StoredRow row) throws SQLException {
+  private HashValue128 hash(StoredRow row) throws SQLException {
     boolean whole =
         row.values().size() == table.columns().size() && !row.key().contains(SqliteValue.Null.NULL);
     return whole ? rowHash.of(row.key(), row.values()) : inSlices(row);
@@ -147,8 +148,8 @@ public final class TableScan implements AutoCloseable {
     slices.close();
   }
 
-  /** Looks at one row. It must not use the connection for a row that it is given whole. */
+  /** Looks at one row. It must not use the connection. */
   public interface Visitor {
-    void visit(StoredRow row, HashValue128 hash) throws SQLException;
+    void visit(List<SqliteValue> key, HashValue128 hash) throws SQLException;
   }
 }

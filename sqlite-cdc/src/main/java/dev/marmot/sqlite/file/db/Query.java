@@ -8,11 +8,13 @@ import java.sql.SQLException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.sqlite.SQLiteConnection;
 import org.sqlite.core.CoreStatement;
 import org.sqlite.core.DB;
 import org.sqlite.core.SafeStmtPtr.SafePtrFunction;
+import org.sqlite.core.SafeStmtPtr.SafePtrIntFunction;
 import org.sqlite.core.SafeStmtPtr.SafePtrLongFunction;
 
 /**
@@ -210,11 +212,13 @@ public final class Query implements AutoCloseable {
 
     private int first;
     private int count;
+    private Consumer<SqliteValue> taker = _ -> {};
 
     // Made once: Java's first compiler takes longer for a lambda than SQLite for a value.
     private final SafePtrLongFunction<SQLException> number =
         (db, pointer) -> db.column_long(pointer, first);
     private final SafePtrFunction<List<SqliteValue>, SQLException> values = this::readAll;
+    private final SafePtrIntFunction<SQLException> passing = this::passAll;
 
     private Row(CoreStatement statement) {
       this.statement = statement;
@@ -237,6 +241,22 @@ public final class Query implements AutoCloseable {
 
     public byte[] bytes(int column) throws SQLException {
       return statement.pointer.safeRun((db, pointer) -> blob(db, pointer, column));
+    }
+
+    /** Passes on the {@link #values} without a list. */
+    public void forEachValue(int from, int columns, Consumer<SqliteValue> action)
+        throws SQLException {
+      first = from;
+      count = columns;
+      taker = action;
+      statement.pointer.safeRunInt(passing);
+    }
+
+    private int passAll(DB db, long pointer) throws SQLException {
+      for (int i = 0; i < count; i++) {
+        taker.accept(read(db, pointer, first + i));
+      }
+      return count;
     }
 
     public List<SqliteValue> values(int from, int columns) throws SQLException {

@@ -175,7 +175,7 @@ final class NamesTest extends WithReplicas {
     List<RowImage> rows = new ArrayList<>();
     try (Reading reading = pair.a.store.openRead()) {
       for (String name : NAMES) {
-        reading.rows(name, keyHash -> true, rows::add);
+        reading.rows(name, _ -> true, (row, _) -> rows.add(row));
       }
       assertThat(reading.hashes(Set.of()).tables()).hasSizeGreaterThan(50);
     }

@@ -84,9 +84,7 @@ final class VerifyTest {
   private static RowImage image(Replica replica, String key) {
     List<RowImage> found = new ArrayList<>();
     try (Reading reading = replica.store.openRead()) {
-      for (int bucket = 0; bucket < TableHashes.BUCKETS; bucket++) {
-        reading.rows("t", bucket, found::add);
-      }
+      reading.rows("t", _ -> true, (row, _) -> found.add(row));
     }
     return found.stream()
         .filter(row -> new String(text(row), java.nio.charset.StandardCharsets.UTF_8).equals(key))
@@ -121,16 +119,16 @@ final class VerifyTest {
               Map<Long, RowImage> images = new java.util.HashMap<>();
               two.rows(
                   table,
-                  bucket,
-                  row -> {
-                    theirs.put(row.keyHash(), two.hash(row));
+                  it -> TableHashes.bucket(it) == bucket,
+                  (row, hash) -> {
+                    theirs.put(row.keyHash(), hash);
                     images.put(row.keyHash(), row);
                   });
               one.rows(
                   table,
-                  bucket,
-                  row -> {
-                    if (!one.hash(row).equals(theirs.remove(row.keyHash()))) {
+                  it -> TableHashes.bucket(it) == bucket,
+                  (row, hash) -> {
+                    if (!hash.equals(theirs.remove(row.keyHash()))) {
                       rows.add(row);
                     }
                   });

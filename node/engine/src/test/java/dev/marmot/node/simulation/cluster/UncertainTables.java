@@ -25,11 +25,12 @@ public final class UncertainTables {
     SchemaView schema = store.schema();
     List<UncertainTable> tables = schema.uncertain();
     for (UncertainTable table : tables) {
-      Map<Long, RowImage> mine = read(store, table);
+      Map<Long, Hashed> mine = read(store, table);
       Map<Long, RowImage> differing = new TreeMap<>();
       for (SqliteReplicaStore other : all) {
-        Map<Long, RowImage> theirs = read(other, table);
+        Map<Long, Hashed> theirs = read(other, table);
         Stream.concat(mine.values().stream(), theirs.values().stream())
+            .map(Hashed::key)
             .filter(row -> !Objects.equals(mine.get(row.keyHash()), theirs.get(row.keyHash())))
             .forEach(row -> differing.put(row.keyHash(), row));
       }
@@ -40,10 +41,13 @@ public final class UncertainTables {
     return !tables.isEmpty();
   }
 
-  private static Map<Long, RowImage> read(SqliteReplicaStore store, UncertainTable table) {
-    Map<Long, RowImage> rows = new TreeMap<>();
+  private record Hashed(RowImage key, String hash) {}
+
+  private static Map<Long, Hashed> read(SqliteReplicaStore store, UncertainTable table) {
+    Map<Long, Hashed> rows = new TreeMap<>();
     try (Reading reading = store.openRead()) {
-      reading.rows(table.name(), hash -> true, row -> rows.put(row.keyHash(), row));
+      reading.rows(
+          table.name(), _ -> true, (key, hash) -> rows.put(key.keyHash(), new Hashed(key, hash)));
     }
     return rows;
   }

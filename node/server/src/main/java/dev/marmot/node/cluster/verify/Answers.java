@@ -102,9 +102,9 @@ final class Answers {
         keyHash ->
             ranges.contains(TableHashes.bucket(keyHash))
                 && Long.remainderUnsigned(keyHash, parts) == request.getPart(),
-        row -> {
-          keys.add(new RowImage(row.shape(), row.key(), List.of(), true, false, row.keyHash()));
-          reply.addHashes(reading.hash(row));
+        (key, hash) -> {
+          keys.add(key);
+          reply.addHashes(hash);
         });
     return reply.setKeys(ByteString.copyFrom(ChangeSetCodec.encode(keys))).build();
   }
