@@ -71,6 +71,18 @@ public final class Sql {
     return isRowidName(rowidName) ? rowidName : quote(rowidName);
   }
 
+  /**
+   * The condition that two values have the same storage class and the same bits. The operator +
+   * takes away the affinities of columns. Only numbers of two classes can be equal, and a division
+   * tells them apart in a fifth of the time that {@code typeof} takes. {@code atan2} tells -0.0
+   * from 0.0.
+   */
+  public static String identical(String one, String other) {
+    return ("(+%1$s COLLATE BINARY IS +%2$s AND (+%1$s COLLATE BINARY>='' OR (%1$s*0+1)/2 IS (%2$s*0+1)/2"
+            + " AND (+%1$s COLLATE BINARY IS NOT 0 OR atan2(0.0,%1$s)=atan2(0.0,%2$s))))")
+        .formatted(one, other);
+  }
+
   /** Joins terms as a balanced tree: SQLite bounds the depth of an expression at 1,000. */
   public static String balanced(List<String> terms, String operator) {
     int half = terms.size() / 2;

@@ -180,7 +180,7 @@ public final class BackupComparison {
       return withoutKey(table, columns, "1");
     }
     TableSchema schema = theirs.get();
-    String keyed = NullKeys.absent(schema);
+    String keyed = NullKeys.absent(schema, "s.");
 
     Rows rows = byKey(table, columns, sameKey(schema), keyed);
     return keyed.equals("1") ? rows : rows.plus(withoutKey(table, columns, "NOT " + keyed));
@@ -206,11 +206,7 @@ public final class BackupComparison {
 
   private static String sameRow(String sameKey, List<String> columns) {
     List<String> same = new ArrayList<>(List.of(sameKey));
-    columns.forEach(
-        column ->
-            same.add(
-                "(+m.%1$s COLLATE BINARY IS +s.%1$s AND typeof(m.%1$s)=typeof(s.%1$s))"
-                    .formatted(column)));
+    columns.forEach(column -> same.add(Sql.identical("m." + column, "s." + column)));
     return Sql.balanced(same, "AND");
   }
 
@@ -219,7 +215,7 @@ public final class BackupComparison {
     String sql =
         """
         SELECT count(*), count(*) FILTER (WHERE EXISTS(SELECT 1 FROM main.%1$s m WHERE %2$s))
-        FROM backup.%1$s s WHERE %4$s AND NOT EXISTS(SELECT 1 FROM main.%1$s m WHERE %3$s)"""
+        FROM backup.%1$s s LEFT JOIN main.%1$s m ON %2$s WHERE %4$s AND CASE WHEN %3$s THEN 0 ELSE 1 END"""
             .formatted(Sql.quote(table), sameKey, sameRow(sameKey, columns), which);
     long surplus = count("main", table, which) - count("backup", table, which);
     List<Rows> found = new ArrayList<>();
@@ -249,8 +245,8 @@ public final class BackupComparison {
             connection,
             """
             SELECT sum(more) FROM (SELECT sum(side) AS more FROM (
-              SELECT 1 AS side, %2$s FROM backup.%1$s WHERE %3$s
-              UNION ALL SELECT -1, %2$s FROM main.%1$s WHERE %3$s) GROUP BY %4$s) WHERE more>0"""
+              SELECT 1 AS side, %2$s FROM backup.%1$s s WHERE %3$s
+              UNION ALL SELECT -1, %2$s FROM main.%1$s s WHERE %3$s) GROUP BY %4$s) WHERE more>0"""
                 .formatted(
                     Sql.quote(table), String.join(",", values), which, String.join(",", groups)));
     long surplus = count("main", table, which) - count("backup", table, which);
@@ -331,7 +327,7 @@ public final class BackupComparison {
           ? 0
           : Statements.number(
               connection,
-              "SELECT count(*) FROM %s.%s WHERE %s".formatted(schema, Sql.quote(table), which));
+              "SELECT count(*) FROM %s.%s s WHERE %s".formatted(schema, Sql.quote(table), which));
     }
   }
 }

@@ -146,15 +146,8 @@ final class DifferenceColumns {
     return terms.isEmpty() ? "1" : Sql.balanced(terms, "AND");
   }
 
-  /**
-   * The same storage class and the same bits. The operator + takes away the columns' affinities;
-   * atan2 tells -0.0 from 0.0, which compare as equal.
-   */
   private static String identical(String liveName, String snapshotName) {
-    String m = column("m", liveName);
-    String s = column("s", snapshotName);
-    return "(+%1$s COLLATE BINARY IS +%2$s AND typeof(%1$s)=typeof(%2$s) AND (+%1$s COLLATE BINARY IS NOT 0 OR typeof(%1$s)<>'real' OR atan2(0.0,%1$s)=atan2(0.0,%2$s)))"
-        .formatted(m, s);
+    return Sql.identical(column("m", liveName), column("s", snapshotName));
   }
 
   /** A key with a NULL identifies no row. */

@@ -59,43 +59,40 @@ final class DifferenceSql {
 
   /** Notes what the snapshot has and the live table has not, or not so. */
   String noteChanged() {
-    String same =
-        "EXISTS(SELECT 1 FROM " + both.liveTable() + " AS m WHERE " + both.allEqual() + ")";
+    String sameKey = both.keysEqual("m", both.liveKeys, "s", both.snapshotKeys);
+    String partner = sameKey;
+    String elsewhere = "";
     if (both.hasRowids()) {
       // Rows that stand under the same rowid are found without the key's index.
-      same =
-          "EXISTS(SELECT 1 FROM "
-              + both.liveTable()
-              + " AS m WHERE "
-              + DifferenceColumns.column("m", both.live.rowidName().orElseThrow())
+      partner =
+          DifferenceColumns.column("m", both.live.rowidName().orElseThrow())
               + "="
-              + DifferenceColumns.column("s", both.snapshot.rowidName().orElseThrow())
-              + " AND "
-              + both.columnsEqual()
-              + (both.takesRowids ? ")" : ") OR " + same);
+              + both.snapshotRowid();
+      elsewhere = both.takesRowids ? "" : " AND NOT " + isLive(both.allEqual());
     }
-    return "INSERT OR REPLACE INTO "
-        + both.difference
-        + "(op, r, "
-        + String.join(", ", both.differenceKeys())
-        + ") SELECT CASE WHEN EXISTS(SELECT 1 FROM "
-        + both.liveTable()
-        + " AS m WHERE "
-        + both.keysEqual("m", both.liveKeys, "s", both.snapshotKeys)
-        + ") THEN "
-        + CHANGE
-        + " ELSE "
-        + INSERT
-        + " END, "
-        + both.snapshotRowid()
-        + ", "
-        + DifferenceColumns.columns("s", both.snapshotKeys)
-        + " FROM "
-        + both.snapshotTable()
-        + " AS s WHERE NOT ("
-        + same
-        + ")"
-        + both.notNull("s", both.snapshotKeys);
+    // A join keeps its place in the live table, where a subquery would search it for each row.
+    return """
+        INSERT OR REPLACE INTO %s(op, r, %s) SELECT iif(%s, %d, %d), %s, %s
+        FROM %s AS s LEFT JOIN %s AS m ON %s WHERE (%s IS NULL OR NOT %s)%s%s"""
+        .formatted(
+            both.difference,
+            String.join(", ", both.differenceKeys()),
+            isLive(sameKey),
+            CHANGE,
+            INSERT,
+            both.snapshotRowid(),
+            DifferenceColumns.columns("s", both.snapshotKeys),
+            both.snapshotTable(),
+            both.liveTable(),
+            partner,
+            DifferenceColumns.column("m", both.liveKeys.getFirst()),
+            both.columnsEqual(),
+            elsewhere,
+            both.notNull("s", both.snapshotKeys));
+  }
+
+  private String isLive(String condition) {
+    return "EXISTS(SELECT 1 FROM " + both.liveTable() + " AS m WHERE " + condition + ")";
   }
 
   /** Notes that the live table has no row under a rowid, which is the key. */

@@ -105,8 +105,7 @@ record UnloggedChanges(
 
   /** The condition that a column has another value or storage class. */
   static String differs(String column, String value) {
-    return "(+%1$s COLLATE BINARY IS NOT +%2$s OR typeof(%1$s)<>typeof(%2$s))"
-        .formatted(column, value);
+    return "NOT " + Sql.identical(column, value);
   }
 
   private static boolean hasOther(
