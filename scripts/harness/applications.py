@@ -1,5 +1,6 @@
 """Applications beside the nodes, each in a process of its own."""
 import multiprocessing
+import queue
 import signal
 
 
@@ -33,6 +34,16 @@ class Applications:
 
     def __exit__(self, *_):
         self.stop.set()
-        self.results = dict(self.queue.get() for _ in self.processes)
+        self.results = dict(self._next_result() for _ in self.processes)
         for process in self.processes:
             process.join()
+
+    def _next_result(self):
+        while True:
+            try:
+                return self.queue.get(timeout=1)
+            except queue.Empty:
+                if codes := [process.exitcode for process in self.processes if process.exitcode]:
+                    for process in self.processes:
+                        process.kill()
+                    raise RuntimeError(f"an application has ended with code {codes[0]}; see its output") from None
