@@ -190,14 +190,17 @@ final class OrphanRules {
                     it -> !it.isDerived() && !child.reference().names(child.values(), it.former()))
                 .isPresent()
             || child.hasParent(parent.flatMap(draft::joining));
+    if (!attached || supplied) {
+      return Optional.empty();
+    }
     // A row that has these values only because its own change of them has lost is another parent.
-    boolean isOther =
-        holder.filter(it -> !child.reference().names(child.values(), it.wanted())).isPresent()
-            && draft.isDroppedParent(child.reference(), child.values());
-    return attached && !supplied
-        ? earlierFate(child, parent.isPresent())
-            .or(() -> Optional.of(Fate.UNKNOWN).filter(_ -> isOther))
-        : Optional.empty();
+    return earlierFate(child, parent.isPresent())
+        .or(
+            () ->
+                holder
+                    .filter(it -> !child.reference().names(child.values(), it.wanted()))
+                    .filter(_ -> draft.isDroppedParent(child.reference(), child.values()))
+                    .map(_ -> Fate.UNKNOWN));
   }
 
   /** Whether the change set has given the child to a version that has lost. */
