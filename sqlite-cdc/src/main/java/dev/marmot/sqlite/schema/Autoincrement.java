@@ -2,9 +2,7 @@ package dev.marmot.sqlite.schema;
 
 import dev.marmot.sqlite.file.db.Query;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -92,31 +90,38 @@ public final class Autoincrement {
     SqlTokens.Token column = tokens.get(at + 3);
     String name =
         tokens.get(at - 2).is("CONSTRAINT") ? "CONSTRAINT " + tokens.get(at - 1).value() + " " : "";
-    return "%s(%s%s'%s')%s"
+    return "%s(%s%s%s)%s"
         .formatted(
             sql.substring(0, column.start()),
             sql.substring(column.start(), column.end()),
             COLLATE,
-            (name + "PRIMARY KEY (" + column.value() + ")").replace("'", "''"),
+            Sql.literal(name + "PRIMARY KEY (" + column.value() + ")"),
             sql.substring(column.end()));
+  }
+
+  /** Another text of a table with the same key, with what Marmot has added to its present one. */
+  public static String markedAs(String present, String declared) {
+    return unmarked(present).equals(present)
+        ? declared
+        : withoutKeyName(present).equals(present) ? marked(declared) : withPlainKeyName(declared);
   }
 
   /** Names as declared. */
   public static List<String> tables(Connection connection) throws SQLException {
-    List<String> names = new ArrayList<>();
-    try (Statement statement = connection.createStatement();
-        ResultSet rows =
-            statement.executeQuery(
-                "SELECT name,sql FROM main.sqlite_schema WHERE type='table'"
-                    + " AND sql LIKE '%autoincrement%' ORDER BY name")) {
-      while (rows.next()) {
-        // The word is a keyword everywhere outside of quotes and comments.
-        if (SqlTokens.of(rows.getString(2)).stream().anyMatch(token -> token.is("AUTOINCREMENT"))) {
-          names.add(rows.getString(1));
-        }
-      }
-    }
-    return names;
+    return SchemaText.of(connection).derived(Counted.class, Autoincrement::counted).tables();
+  }
+
+  private record Counted(List<String> tables) {}
+
+  private static Counted counted(SchemaText text) {
+    // The word is a keyword everywhere outside of quotes and comments.
+    return new Counted(
+        text.rows().stream()
+            .filter(row -> row.kind() == SchemaText.Kind.TABLE)
+            .filter(row -> SqlTokens.of(row.sql()).stream().anyMatch(it -> it.is("AUTOINCREMENT")))
+            .map(SchemaText.Row::name)
+            .sorted()
+            .toList());
   }
 
   /** Whether the application itself has given the table AUTOINCREMENT. */

@@ -1,16 +1,17 @@
 package dev.marmot.sqlite.schema;
 
 import dev.marmot.sqlite.file.db.Extensions;
+import dev.marmot.sqlite.file.db.Query;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -23,64 +24,62 @@ final class Catalog {
 
   private final Map<String, String> indexSql = new HashMap<>();
   private final Map<String, List<Entry>> definitions = new HashMap<>();
-  private final Map<String, Kind> kinds = new HashMap<>();
+  private final Map<String, Long> hookIds = new HashMap<>();
+  private final Set<String> virtual = new HashSet<>();
+  private final Set<String> shadows = new HashSet<>();
 
   private boolean keyBlocks;
 
-  private Catalog() {}
+  private Catalog(SchemaText text) {
+    text.rows().forEach(this::add);
+  }
 
   static Catalog read(Connection connection) throws SQLException {
-    Catalog catalog = new Catalog();
-    try (Statement statement = connection.createStatement()) {
-      try (ResultSet rows =
-          statement.executeQuery(
-              "SELECT type,name,tbl_name,ifnull(sql,'') FROM main.sqlite_schema ORDER BY rowid")) {
-        while (rows.next()) {
-          String name = rows.getString(2);
-          // Marmot's triggers are most of the text.
-          catalog.add(
-              rows.getString(1),
-              rows.getString(3),
-              new Entry(name, Sql.isOwn(name) ? "" : rows.getString(4)));
-        }
-      }
-      try (ResultSet rows =
-          statement.executeQuery(
-              "SELECT name,type,wr FROM pragma_table_list WHERE schema='main'")) {
-        while (rows.next()) {
-          catalog.kinds.put(
-              Sql.fold(rows.getString(1)), new Kind(rows.getString(2), rows.getInt(3) != 0));
-        }
-      }
+    SchemaText text = SchemaText.of(connection);
+    Catalog shared = text.derived(Catalog.class, Catalog::new);
+    if (!shared.hasVirtualTables()) {
+      return shared;
     }
-    for (String name : Extensions.shadowTables(connection)) {
-      catalog.kinds.computeIfPresent(
-          Sql.fold(name), (table, kind) -> new Kind("shadow", kind.withoutRowid()));
+    // Which tables are shadows depends on the connection's modules.
+    Catalog catalog = new Catalog(text);
+    try (Query names =
+        new Query(
+            connection,
+            "SELECT name FROM pragma_table_list WHERE schema='main' AND type='shadow'")) {
+      names.forEach(row -> catalog.shadows.add(Sql.fold(row.text(0))));
     }
+    Extensions.shadowTables(connection).forEach(name -> catalog.shadows.add(Sql.fold(name)));
     return catalog;
   }
 
-  private void add(String type, String table, Entry entry) {
-    switch (type) {
-      case "table" -> {
-        keyBlocks |= entry.name().equals(Sql.KEY_BLOCKS);
-        if (!Sql.isOwn(entry.name()) && !Sql.fold(entry.name()).startsWith("sqlite_")) {
-          userTables.add(entry.name());
-          define(table, entry);
+  private void add(SchemaText.Row row) {
+    Entry entry = new Entry(row.name(), row.sql());
+    switch (row.kind()) {
+      case TABLE, VIRTUAL -> {
+        keyBlocks |= row.name().equals(Sql.KEY_BLOCKS);
+        if (row.kind() == SchemaText.Kind.VIRTUAL) {
+          virtual.add(Sql.fold(row.name()));
+        }
+        if (!row.own() && !Sql.fold(row.name()).startsWith("sqlite_")) {
+          userTables.add(row.name());
+          define(row.table(), entry);
         }
       }
-      case "trigger" -> {
-        triggers.computeIfAbsent(Sql.fold(table), t -> new ArrayList<>()).add(entry);
-      }
-      case "index" -> {
-        indexSql.put(Sql.fold(entry.name()), entry.sql());
-        if (!Sql.isOwn(entry.name())) {
-          define(table, entry);
+      case TRIGGER -> {
+        Matcher hook = HOOK.matcher(row.name());
+        if (!row.own()) {
+          triggers.computeIfAbsent(Sql.fold(row.table()), _ -> new ArrayList<>()).add(entry);
+        } else if (hook.matches()) {
+          hookIds.merge(Sql.fold(row.table()), Long.parseLong(hook.group(1)), Math::min);
         }
       }
-      default -> {
-        // A view: nothing of it replicates, what it shows does.
+      case INDEX -> {
+        if (!row.own()) {
+          indexSql.put(Sql.fold(row.name()), row.sql());
+          define(row.table(), entry);
+        }
       }
+      case VIEW -> {} // nothing of it replicates, what it shows does
     }
   }
 
@@ -107,21 +106,21 @@ final class Catalog {
     return Collections.unmodifiableList(userTables);
   }
 
+  boolean hasVirtualTables() {
+    return !virtual.isEmpty();
+  }
+
   boolean virtual(String table) {
-    return kind(table).type().equals("virtual");
+    return virtual.contains(Sql.fold(table));
   }
 
   boolean shadow(String table) {
-    return kind(table).type().equals("shadow");
-  }
-
-  boolean withoutRowid(String table) {
-    return kind(table).withoutRowid();
+    return shadows.contains(Sql.fold(table));
   }
 
   /** The application's triggers on the table, in firing order. */
   List<Entry> userTriggers(String table) {
-    return triggersOn(table).stream().filter(e -> !Sql.isOwn(e.name())).toList();
+    return List.copyOf(triggers.getOrDefault(Sql.fold(table), List.of()));
   }
 
   /** Whether a trigger on a table writes this one. A trigger on a view only stands for a write. */
@@ -141,29 +140,11 @@ final class Catalog {
    * renamed table and die with a dropped one, so they tell what the name alone cannot.
    */
   long hookId(String table) {
-    return triggersOn(table).stream()
-        .map(e -> HOOK.matcher(e.name()))
-        .filter(Matcher::matches)
-        .mapToLong(m -> Long.parseLong(m.group(1)))
-        .min()
-        .orElse(0);
-  }
-
-  private List<Entry> triggersOn(String table) {
-    return triggers.getOrDefault(Sql.fold(table), List.of());
-  }
-
-  private Kind kind(String table) {
-    return kinds.getOrDefault(Sql.fold(table), Kind.TABLE);
+    return hookIds.getOrDefault(Sql.fold(table), 0L);
   }
 
   /** An object and its text. */
   record Entry(String name, String sql) {}
-
-  /** A table's kind by PRAGMA table_list: table, view, shadow or virtual. */
-  private record Kind(String type, boolean withoutRowid) {
-    static final Kind TABLE = new Kind("table", false);
-  }
 
   boolean hasKeyBlocks() {
     return keyBlocks;

@@ -36,10 +36,12 @@ public record ForeignKey(
 
   /** Those of all tables, whether they replicate or not. */
   public static List<ForeignKey> all(Connection connection) throws SQLException {
-    return of(connection, "");
+    return SchemaText.of(connection)
+        .derived(AllForeignKeys.class, text -> AllForeignKeys.read(connection, text))
+        .keys();
   }
 
-  /** Those that one table declares. */
+  /** Those that one table declares; with an empty name, all. */
   public static List<ForeignKey> of(Connection connection, String child) throws SQLException {
     Map<List<String>, List<Column>> found = new LinkedHashMap<>();
     try (Query query = new Query(connection, QUERY)) {

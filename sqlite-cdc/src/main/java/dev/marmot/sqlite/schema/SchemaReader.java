@@ -1,17 +1,11 @@
 package dev.marmot.sqlite.schema;
 
-import com.dynatrace.hash4j.hashing.HashValue128;
-import com.dynatrace.hash4j.hashing.Hashing;
-import com.google.common.cache.Cache;
-import com.google.common.cache.CacheBuilder;
-import dev.marmot.sqlite.file.db.Query;
+import dev.marmot.sqlite.file.db.Statements;
 import dev.marmot.sqlite.schema.DatabaseSchema.RefusedTable;
 import dev.marmot.sqlite.schema.TableReader.Refusal;
 import dev.marmot.sqlite.schema.TableSchema.UserTrigger;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -26,8 +20,7 @@ import java.util.regex.Pattern;
  * a transaction or not. A table without hooks has the id 0.
  *
  * <p>All readers remember the tables that were read, each with the texts that define it, because a
- * change of the schema seldom concerns more than one. They also remember the last few schemas,
- * because each of a node's connections reads the same one.
+ * change of the schema seldom concerns more than one.
  */
 public final class SchemaReader {
   private static final Pattern FUNCTION = Pattern.compile("[a-z_][a-z0-9_]*");
@@ -41,16 +34,11 @@ public final class SchemaReader {
   /** Those of these definitions that do not depend on SQLite's version. */
   private static final Set<List<Catalog.Entry>> INDEPENDENT = ConcurrentHashMap.newKeySet();
 
-  /** All texts; NULL with a virtual table, whose description also depends on its rows. */
-  private static final String TEXTS =
-      "SELECT iif(max(type='table' AND rootpage=0),NULL,group_concat(sql,char(0))) FROM main.sqlite_schema";
+  /** What was read of one text without virtual tables, whose description depends on their rows. */
+  private record Results(Map<Source, DatabaseSchema> schemas) {}
 
-  private static final Cache<Source, DatabaseSchema> RECENT =
-      CacheBuilder.newBuilder().concurrencyLevel(1).maximumSize(8).softValues().build();
-
-  /** All that a schema without virtual tables depends on. */
-  private record Source(
-      HashValue128 texts, String encoding, boolean refusesVersions, TablePatterns excluded) {}
+  /** All else that such a schema depends on. */
+  private record Source(String encoding, boolean refusesVersions, TablePatterns excluded) {}
 
   private final TablePatterns excluded;
 
@@ -69,44 +57,38 @@ public final class SchemaReader {
 
   /** Reads the schema as of one moment. */
   public DatabaseSchema read(Connection connection) throws SQLException {
-    try (Statement statement = connection.createStatement()) {
-      // A savepoint is a read transaction of its own, or part of the one that is open.
-      statement.execute("SAVEPOINT __marmot_schema");
-      try {
-        return recall(connection);
-      } finally {
-        statement.execute("RELEASE __marmot_schema");
-      }
+    // A savepoint is a read transaction of its own, or part of the one that is open.
+    Statements.execute(connection, "SAVEPOINT __marmot_schema");
+    try {
+      return recall(connection);
+    } finally {
+      Statements.execute(connection, "RELEASE __marmot_schema");
     }
   }
 
   private DatabaseSchema recall(Connection connection) throws SQLException {
     boolean refusesVersions = VersionPolicy.isRefused(connection);
-    byte[][] texts = new byte[1][];
-    try (Query query = new Query(connection, TEXTS)) {
-      query.forEach(row -> texts[0] = row.bytes(0));
-    }
-    Source source =
-        new Source(
-            Hashing.xxh3_128().hashBytesTo128Bits(texts[0]),
-            pragma(connection, "encoding"),
-            refusesVersions,
-            excluded);
-    DatabaseSchema known = RECENT.getIfPresent(source);
+    Map<Source, DatabaseSchema> results =
+        SchemaText.of(connection)
+            .derived(Results.class, _ -> new Results(new ConcurrentHashMap<>()))
+            .schemas();
+    Source source = new Source(pragma(connection, "encoding"), refusesVersions, excluded);
+    DatabaseSchema known = results.get(source);
     if (known != null) {
       long version = Long.parseLong(pragma(connection, "schema_version"));
       return new DatabaseSchema(version, known.encoding(), known.tables(), Map.of(), List.of());
     }
-    DatabaseSchema schema = readAll(connection, refusesVersions);
-    if (texts[0].length > 0 && schema.refused().isEmpty()) { // an extension can lift a refusal
-      RECENT.put(source, schema);
+    Catalog catalog = Catalog.read(connection);
+    DatabaseSchema schema = readAll(connection, catalog, refusesVersions);
+    if (!catalog.hasVirtualTables()
+        && schema.refused().isEmpty()) { // an extension can lift a refusal
+      results.put(source, schema);
     }
     return schema;
   }
 
-  private DatabaseSchema readAll(Connection connection, boolean refusesVersions)
+  private DatabaseSchema readAll(Connection connection, Catalog catalog, boolean refusesVersions)
       throws SQLException {
-    Catalog catalog = Catalog.read(connection);
     TableReader reader = new TableReader(connection, catalog);
     Set<String> unknown = unknownModules(connection, catalog);
     Map<String, TableSchema> tables = new HashMap<>();
@@ -314,10 +296,6 @@ public final class SchemaReader {
   }
 
   private static String pragma(Connection connection, String name) throws SQLException {
-    try (Statement statement = connection.createStatement();
-        ResultSet rows = statement.executeQuery("PRAGMA main." + name)) {
-      rows.next();
-      return rows.getString(1);
-    }
+    return Statements.text(connection, "PRAGMA main." + name).orElseThrow();
   }
 }

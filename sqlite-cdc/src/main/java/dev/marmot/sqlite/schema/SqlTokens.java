@@ -1,5 +1,7 @@
 package dev.marmot.sqlite.schema;
 
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -8,6 +10,15 @@ import java.util.List;
  * lang_comment.html define them: quoted names, strings and comments never look like keywords.
  */
 public final class SqlTokens {
+  /** A change of the schema has the texts of all other tables read again, several times. */
+  private static final Cache<String, List<Token>> RECENT =
+      CacheBuilder.newBuilder()
+          .concurrencyLevel(1)
+          .maximumWeight(256 << 10)
+          .<String, List<Token>>weigher((text, _) -> text.length() + 1)
+          .softValues()
+          .build();
+
   private final String sql;
   private final List<Token> tokens = new ArrayList<>();
   private int at;
@@ -18,11 +29,20 @@ public final class SqlTokens {
 
   /** The tokens of the text, comments and white space left out. */
   public static List<Token> of(String sql) {
+    List<Token> tokens = RECENT.getIfPresent(sql);
+    if (tokens == null) {
+      tokens = scan(sql);
+      RECENT.put(sql, tokens);
+    }
+    return tokens;
+  }
+
+  private static List<Token> scan(String sql) {
     SqlTokens scan = new SqlTokens(sql);
     while (scan.at < sql.length()) {
       scan.next();
     }
-    return scan.tokens;
+    return List.copyOf(scan.tokens);
   }
 
   /** The text from the first token to the last one; comments at both ends are left out. */

@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.schema;
 
+import dev.marmot.sqlite.file.db.Statements;
 import dev.marmot.sqlite.schema.TableSchema.KeyColumn;
 import dev.marmot.sqlite.schema.TableSchema.KeyKind;
 import dev.marmot.sqlite.schema.TableSchema.UniqueIndex;
@@ -33,7 +34,13 @@ final class TableReader {
     List<Index> indexes = indexes(table);
     checkCollations(indexes);
     checkWidths(indexes);
-    boolean withoutRowid = catalog.withoutRowid(table);
+    // Of a table, this pragma lists the key if there is no rowid
+    // (sqlite.org/pragma.html#pragma_index_info).
+    boolean withoutRowid =
+        Statements.number(
+                connection,
+                "SELECT 1 FROM pragma_index_info(%s,'main')".formatted(Sql.literal(table)))
+            != 0;
     Optional<Index> pk =
         indexes.stream()
             .filter(index -> index.origin().equals("pk") && !neverGiven(columns))

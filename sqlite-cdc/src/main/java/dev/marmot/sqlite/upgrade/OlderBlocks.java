@@ -7,7 +7,7 @@ import dev.marmot.sqlite.file.keys.BlockTable;
 import dev.marmot.sqlite.file.triggers.BlockSql;
 import dev.marmot.sqlite.file.triggers.HookSql;
 import dev.marmot.sqlite.schema.SchemaReader;
-import dev.marmot.sqlite.schema.Sql;
+import dev.marmot.sqlite.schema.SchemaText;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -33,10 +33,11 @@ final class OlderBlocks {
 
   /** Does nothing to a file of this release. In a write transaction. */
   static void rewrite(Connection connection) throws SQLException {
-    if (!BlockTable.exists(connection) || has(connection, "__marmot__check")) {
+    SchemaText text = SchemaText.of(connection);
+    if (!text.has(BlockTable.NAME) || text.has("__marmot__check")) {
       return;
     }
-    boolean isFormatThree = has(connection, "__marmot__peek");
+    boolean isFormatThree = text.has("__marmot__peek");
     Collection<TableSchema> tables = new SchemaReader().read(connection).tables().values();
     SchemaEdit.run(connection, 1, () -> write(connection, tables));
     Statements.execute(connection, "UPDATE main.__marmot_schema SET cookie=cookie+1");
@@ -45,12 +46,6 @@ final class OlderBlocks {
           connection,
           "UPDATE main." + BlockTable.NAME + " SET given=0,peek=home-1,due=period+1-home,spot=0");
     }
-  }
-
-  private static boolean has(Connection connection, String name) throws SQLException {
-    return Statements.number(
-            connection, "SELECT 1 FROM main.sqlite_schema WHERE name=" + Sql.literal(name))
-        != 0;
   }
 
   /** Each call of formats 4 to 6 changes in its place, so the trigger's other statements stay. */

@@ -13,7 +13,6 @@ import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.Map;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -171,9 +170,11 @@ public final class SchemaTracker<T extends AutoCloseable> implements AutoCloseab
     }
   }
 
-  /** Reads the schema that the open transaction of this connection has just made. */
+  /**
+   * Reads the schema that the open transaction of this connection has just made, with its hooks.
+   */
   public void reread() throws SQLException {
-    use(hooks.renew(connection, Map.of()));
+    use(hooks.read(connection));
   }
 
   /**

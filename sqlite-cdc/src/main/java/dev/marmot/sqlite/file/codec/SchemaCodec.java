@@ -1,5 +1,8 @@
 package dev.marmot.sqlite.file.codec;
 
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.marmot.proto.v1.ColumnDefinition;
 import dev.marmot.proto.v1.ObjectDefinition;
@@ -27,6 +30,10 @@ import java.util.Set;
 
 /** Schemas and their changes to protobuf messages and back. Pure functions. */
 public final class SchemaCodec {
+  /** After a change, each of a node's connections reads the same bytes. */
+  private static final Cache<ByteString, FileSchema> RECENT =
+      CacheBuilder.newBuilder().concurrencyLevel(1).maximumSize(4).softValues().build();
+
   private SchemaCodec() {}
 
   /** A schema as bytes, to be kept in a file. */
@@ -45,6 +52,16 @@ public final class SchemaCodec {
 
   /** Reads it back. Throws {@link CodecException} when the bytes are no schema. */
   public static FileSchema decode(byte[] bytes) {
+    ByteString key = ByteString.copyFrom(bytes);
+    FileSchema schema = RECENT.getIfPresent(key);
+    if (schema == null) {
+      schema = parse(bytes);
+      RECENT.put(key, schema);
+    }
+    return schema;
+  }
+
+  private static FileSchema parse(byte[] bytes) {
     SchemaState state;
     try {
       state = SchemaState.parseFrom(bytes);

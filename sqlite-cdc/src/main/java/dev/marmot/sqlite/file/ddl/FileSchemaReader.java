@@ -1,18 +1,18 @@
 package dev.marmot.sqlite.file.ddl;
 
-import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.db.Statements;
 import dev.marmot.sqlite.file.ddl.SchemaObject.Kind;
 import dev.marmot.sqlite.schema.Autoincrement;
 import dev.marmot.sqlite.schema.DatabaseSchema;
+import dev.marmot.sqlite.schema.SchemaText;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TablePatterns;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,12 +28,14 @@ public final class FileSchemaReader {
   private final TablePatterns excluded;
   private final ColumnFills fills;
   private final Map<String, TableSchema> replicated = new HashMap<>();
-  private final Map<String, List<Column>> columns = new HashMap<>();
-  private final Set<String> virtual = new HashSet<>();
+  private final Map<String, List<StoredColumn>> columns;
+
   private final Map<Long, MigratedTable> tables = new LinkedHashMap<>();
   private final List<SchemaObject> objects = new ArrayList<>();
 
-  private FileSchemaReader(Connection connection, TablePatterns excluded, ColumnFills fills) {
+  private FileSchemaReader(Connection connection, TablePatterns excluded, ColumnFills fills)
+      throws SQLException {
+    this.columns = StoredColumn.read(connection);
     this.fills = fills;
     this.connection = connection;
     this.excluded = excluded;
@@ -55,13 +57,13 @@ public final class FileSchemaReader {
   }
 
   private FileSchema read() throws SQLException {
-    readColumns();
-    try (Query texts =
-        new Query(
-            connection,
-            "SELECT type,name,tbl_name,sql FROM main.sqlite_schema WHERE sql IS NOT NULL"
-                + " ORDER BY type<>'table', rowid")) {
-      texts.forEach(row -> add(row.text(0), row.text(1), row.text(2), row.text(3)));
+    List<SchemaText.Row> rows =
+        SchemaText.of(connection).rows().stream()
+            .filter(row -> !row.own() && !row.sql().isEmpty())
+            .sorted(Comparator.comparing(row -> !row.type().equals("table")))
+            .toList();
+    for (SchemaText.Row row : rows) {
+      add(row);
     }
     return new FileSchema(
         tables,
@@ -73,38 +75,17 @@ public final class FileSchemaReader {
         0);
   }
 
-  private void readColumns() throws SQLException {
-    try (Query query =
-            new Query(
-                connection,
-                "SELECT t.name,c.name,c.type,c.\"notnull\",ifnull(c.dflt_value,'NULL')"
-                    + " FROM pragma_table_list AS t, pragma_table_xinfo(t.name,'main') AS c"
-                    + " WHERE t.schema='main' AND t.type='table' AND c.hidden=0 ORDER BY c.cid");
-        // Their columns only the application may know, which has the module.
-        Query others =
-            new Query(
-                connection,
-                "SELECT name FROM pragma_table_list WHERE schema='main' AND type='virtual'")) {
-      query.forEach(
-          row ->
-              columns
-                  .computeIfAbsent(Sql.fold(row.text(0)), t -> new ArrayList<>())
-                  .add(new Column(row.text(1), row.text(2), row.number(3) != 0, row.text(4))));
-      others.forEach(row -> virtual.add(Sql.fold(row.text(0))));
-    }
-  }
-
-  private void add(String type, String name, String on, String sql) throws SQLException {
-    if (Sql.isOwn(name)) {
-      return;
-    }
+  private void add(SchemaText.Row row) throws SQLException {
+    String name = row.name();
+    String on = row.table();
+    String sql = row.sql();
     TableSchema table = replicated.get(Sql.fold(on));
     long id = table == null ? 0 : FileSchema.EMPTY.newTableId(table.name());
-    switch (type) {
+    switch (row.type()) {
       case "table" -> {
         if (table != null) {
           tables.put(id, table(id, table, Autoincrement.unmarked(sql)));
-        } else if (virtual.contains(Sql.fold(name)) && !excluded.match(name)) {
+        } else if (row.kind() == SchemaText.Kind.VIRTUAL && !excluded.match(name)) {
           objects.add(new SchemaObject(Kind.VIRTUAL_TABLE, name, 0, sql));
         }
       }
@@ -126,7 +107,7 @@ public final class FileSchemaReader {
   private MigratedTable table(long id, TableSchema table, String sql) throws SQLException {
     List<MigratedColumn> migrated = new ArrayList<>();
     Map<String, Long> ids = new HashMap<>();
-    for (Column column : columns.getOrDefault(Sql.fold(table.name()), List.of())) {
+    for (StoredColumn column : columns.getOrDefault(Sql.fold(table.name()), List.of())) {
       long columnId = FileSchema.EMPTY.newColumnId(id, column.name());
       ids.put(column.name(), columnId);
       migrated.add(
@@ -141,7 +122,4 @@ public final class FileSchemaReader {
             .toList();
     return new MigratedTable(id, table.name(), sql, migrated, key);
   }
-
-  /** A stored column as the pragma tells it. */
-  private record Column(String name, String type, boolean notNull, String defaultSql) {}
 }

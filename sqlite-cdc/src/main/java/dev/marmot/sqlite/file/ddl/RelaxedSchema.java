@@ -29,9 +29,11 @@ public final class RelaxedSchema {
       MigratedTable was = before.tables().get(id);
       MigratedTable table = schema.tables().get(id);
       if (was != null && table != null) {
-        TableText text = UniqueRules.withoutNew(table, was);
-        String sql = (text.strict() && !staysStrict(was, table) ? text.lenient() : text).sql();
-        relaxed.put(id, new MigratedTable(id, table.name(), sql, table.columns(), table.key()));
+        if (!was.equals(table)) {
+          TableText text = UniqueRules.withoutNew(table, was);
+          String sql = (text.strict() && !staysStrict(was, table) ? text.lenient() : text).sql();
+          relaxed.put(id, new MigratedTable(id, table.name(), sql, table.columns(), table.key()));
+        }
         objects.removeIf(
             object ->
                 object.table() == id

@@ -5,12 +5,16 @@ import dev.marmot.sqlite.file.db.SchemaEdit;
 import dev.marmot.sqlite.file.db.Statements;
 import dev.marmot.sqlite.file.settings.ClusterSettings;
 import dev.marmot.sqlite.schema.Autoincrement;
+import dev.marmot.sqlite.schema.SchemaText;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
-import java.util.function.UnaryOperator;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Adds AUTOINCREMENT to tables of the application, and takes it away. Only their text changes. Pure
@@ -19,12 +23,8 @@ import java.util.function.UnaryOperator;
 public final class AddedAutoincrement {
   private AddedAutoincrement() {}
 
-  /**
-   * The new text of a table.
-   *
-   * @param place its rowid in {@code sqlite_schema}, which has no index for names
-   */
-  public record Text(long place, String table, String sql) {}
+  /** The new text of a table. */
+  public record Text(String table, String sql) {}
 
   /**
    * The texts that have to change.
@@ -34,26 +34,31 @@ public final class AddedAutoincrement {
    */
   public static List<Text> due(Connection connection, Set<String> tables) throws SQLException {
     // A node of format 3 that copies this file would take the longer text for a migration.
-    UnaryOperator<String> mark =
-        ClusterSettings.load(connection).isPresent()
-            ? Autoincrement::withPlainKeyName
-            : Autoincrement::marked;
-    List<Text> texts = new ArrayList<>();
-    try (Query query =
-        new Query(
-            connection,
-            "SELECT name,sql,rowid FROM main.sqlite_schema WHERE type='table' AND rootpage>0")) {
-      query.forEach(
-          row -> {
-            String sql = row.text(1);
-            String declared = Autoincrement.unmarked(sql);
-            String wanted = tables.contains(row.text(0)) ? mark.apply(declared) : declared;
-            if (!wanted.equals(sql)) {
-              texts.add(new Text(row.number(2), row.text(0), wanted));
-            }
-          });
+    Wanted wanted = new Wanted(Set.copyOf(tables), ClusterSettings.load(connection).isPresent());
+    SchemaText text = SchemaText.of(connection);
+    return text.derived(Answers.class, _ -> new Answers(new ConcurrentHashMap<>()))
+        .due()
+        .computeIfAbsent(wanted, it -> it.dueIn(text));
+  }
+
+  private record Answers(Map<Wanted, List<Text>> due) {}
+
+  private record Wanted(Set<String> tables, boolean plainKeyNames) {
+    List<Text> dueIn(SchemaText text) {
+      List<Text> texts = new ArrayList<>();
+      for (SchemaText.Row row : text.rows()) {
+        if (row.kind() == SchemaText.Kind.TABLE) {
+          String sql = Autoincrement.unmarked(row.sql());
+          if (tables.contains(row.name())) {
+            sql = plainKeyNames ? Autoincrement.withPlainKeyName(sql) : Autoincrement.marked(sql);
+          }
+          if (!sql.equals(row.sql())) {
+            texts.add(new Text(row.name(), sql));
+          }
+        }
+      }
+      return List.copyOf(texts);
     }
-    return texts;
   }
 
   /** Writes what is {@link #due}. In a transaction, in a file that has {@code sqlite_sequence}. */
@@ -61,6 +66,12 @@ public final class AddedAutoincrement {
     List<Text> texts = due(connection, tables);
     if (texts.isEmpty()) {
       return;
+    }
+    // That table has no index for names.
+    Map<String, Long> places = new HashMap<>();
+    try (Query query =
+        new Query(connection, "SELECT name,rowid FROM main.sqlite_schema WHERE type='table'")) {
+      query.forEach(row -> places.put(row.text(0), row.number(1)));
     }
     SchemaEdit.run(
         connection,
@@ -71,7 +82,9 @@ public final class AddedAutoincrement {
               Query forget =
                   new Query(connection, "DELETE FROM main.sqlite_sequence WHERE name=?1")) {
             for (Text one : texts) {
-              text.bind(1, one.place()).bind(2, one.sql()).update();
+              text.bind(1, Objects.requireNonNull(places.get(one.table())))
+                  .bind(2, one.sql())
+                  .update();
               if (!tables.contains(one.table())) {
                 forget.bind(1, one.table()).update();
               }

@@ -80,7 +80,7 @@ public record IndexDigest(long value, Optional<String> problem) {
     List<String> columns = stored.columns(stored.database(), stored.index().name());
     String column =
         IntStream.range(0, columns.size())
-            .mapToObj(i -> " WHEN '%s' THEN %d".formatted(columns.get(i).replace("'", "''"), i + 1))
+            .mapToObj(i -> " WHEN %s THEN %d".formatted(Sql.literal(columns.get(i)), i + 1))
             .collect(Collectors.joining("", "CASE col", " ELSE 0 END"));
     return ("SELECT term,count(*),sum((%1$s*48271 %% %3$d+%2$s)"
             + "*((%1$s*16807+ifnull(offset,0)+1) %% %3$d) %% %3$d) FROM %4$s GROUP BY term")

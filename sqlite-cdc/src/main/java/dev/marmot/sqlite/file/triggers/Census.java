@@ -1,13 +1,14 @@
 package dev.marmot.sqlite.file.triggers;
 
+import dev.marmot.sqlite.schema.SchemaText;
 import dev.marmot.sqlite.schema.Sql;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -18,37 +19,44 @@ import java.util.regex.Pattern;
  * @param late tables of which a trigger of the application is younger than a hook: SQLite fires the
  *     youngest first, and one that ends a statement by RAISE(FAIL) must not do so before the hooks
  *     have logged the row that stays
+ * @param numbers of the tables that have a trigger which logs keys
  */
-record Census(Map<String, Map<String, String>> hooks, Set<String> late) {
+record Census(Map<String, Map<String, String>> hooks, Set<String> late, Map<String, Long> numbers) {
+  private static final Pattern HOOK = Pattern.compile(Sql.OWN_PREFIX + "([0-9]+)_(.*)");
+  private static final Set<String> KEY_HOOKS = Set.of("i", "u", "d");
   private static final Pattern SPACE = Pattern.compile("\\s+");
 
   static Census read(Connection connection) throws SQLException {
+    return SchemaText.of(connection).derived(Census.class, Census::of);
+  }
+
+  private static Census of(SchemaText text) {
     Map<String, Map<String, String>> hooks = new HashMap<>();
-    Map<String, Long> oldestHook = new HashMap<>();
-    Map<String, Long> youngestOther = new HashMap<>();
-    try (Statement statement = connection.createStatement();
-        ResultSet rows =
-            statement.executeQuery(
-                "SELECT tbl_name,name,sql,rowid,type='trigger',name GLOB '__marmot_[0-9]*'"
-                    + " FROM main.sqlite_schema WHERE type='trigger'"
-                    + " OR (type='index' AND name GLOB '__marmot_[0-9]*')")) {
-      while (rows.next()) {
-        String table = Sql.fold(rows.getString(1));
-        boolean hook = rows.getBoolean(6);
-        if (hook) {
-          hooks
-              .computeIfAbsent(table, t -> new HashMap<>())
-              .put(rows.getString(2), IncrementSql.without(rows.getString(3)));
+    Set<String> triggered = new HashSet<>();
+    Set<String> late = new HashSet<>();
+    Map<String, Long> numbers = new HashMap<>();
+    for (SchemaText.Row row : text.rows()) {
+      boolean trigger = row.kind() == SchemaText.Kind.TRIGGER;
+      if (!trigger && row.kind() != SchemaText.Kind.INDEX) {
+        continue;
+      }
+      String table = Sql.fold(row.table());
+      Matcher hook = HOOK.matcher(row.name());
+      if (row.own() && hook.matches()) {
+        hooks
+            .computeIfAbsent(table, _ -> new HashMap<>())
+            .put(row.name(), IncrementSql.without(row.sql()));
+        if (trigger) {
+          triggered.add(table);
         }
-        if (hook && rows.getBoolean(5)) {
-          oldestHook.merge(table, rows.getLong(4), Math::min);
-        } else if (!hook) {
-          youngestOther.merge(table, rows.getLong(4), Math::max);
+        if (trigger && KEY_HOOKS.contains(hook.group(2))) {
+          numbers.merge(table, Long.parseLong(hook.group(1)), Math::min);
         }
+      } else if (trigger && triggered.contains(table)) {
+        late.add(table);
       }
     }
-    oldestHook.entrySet().removeIf(e -> youngestOther.getOrDefault(e.getKey(), 0L) < e.getValue());
-    return new Census(hooks, Set.copyOf(oldestHook.keySet()));
+    return new Census(hooks, late, Map.copyOf(numbers));
   }
 
   Map<String, String> of(String table) {

@@ -1,6 +1,5 @@
 package dev.marmot.sqlite.file.triggers;
 
-import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.db.Statements;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.SchemaReader;
@@ -12,7 +11,6 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -148,15 +146,7 @@ public final class Hooks {
 
   /** The numbers of all tables with hooks, by their names in lower case (ASCII). */
   public static Map<String, Long> numbers(Connection connection) throws SQLException {
-    Map<String, Long> numbers = new HashMap<>();
-    try (Query query =
-        new Query(
-            connection,
-            "SELECT tbl_name, CAST(substr(name,10) AS INTEGER) FROM main.sqlite_schema"
-                + " WHERE type='trigger' AND name GLOB '__marmot_[0-9]*_[iud]'")) {
-      query.forEach(row -> numbers.merge(Sql.fold(row.text(0)), row.number(1), Math::min));
-    }
-    return numbers;
+    return Census.read(connection).numbers();
   }
 
   /**

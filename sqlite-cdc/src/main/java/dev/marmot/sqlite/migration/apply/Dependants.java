@@ -102,8 +102,9 @@ final class Dependants {
         && other.table() == index.table()
         && before != null
         && after != null
-        && IdentifiedText.ofIndex(from, before, index.sql())
-            .equals(IdentifiedText.ofIndex(to, after, other.sql()));
+        && ((before.equals(after) && index.equals(other))
+            || IdentifiedText.ofIndex(from, before, index.sql())
+                .equals(IdentifiedText.ofIndex(to, after, other.sql())));
   }
 
   private void drop(String type, String name) throws SQLException {

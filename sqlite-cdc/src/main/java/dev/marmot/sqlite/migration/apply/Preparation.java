@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.migration.apply;
 
+import com.google.common.collect.Sets;
 import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.db.SqliteError;
 import dev.marmot.sqlite.file.db.Statements;
@@ -16,10 +17,12 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -72,14 +75,17 @@ public final class Preparation {
       boolean writable)
       throws SQLException {
     Map<String, Long> numbers = Hooks.numbers(connection);
+    Set<Long> altered = new HashSet<>();
+    Sets.symmetricDifference(Set.copyOf(from.objects()), Set.copyOf(to.objects()))
+        .forEach(it -> altered.add(it.table()));
     List<PreparedTable> tables = new ArrayList<>();
     List<MigratedTable> dropped = new ArrayList<>();
     Duration locked = Duration.ZERO;
     for (MigratedTable old : from.tables().values()) {
       MigratedTable table = to.tables().get(old.id());
       Long number = numbers.get(Sql.fold(old.name()));
-      if (number == null && table != null) {
-        continue; // it does not replicate here, so its rows are not converted
+      if (table != null && (number == null || (old.equals(table) && !altered.contains(old.id())))) {
+        continue; // it stays as it is, or does not replicate here
       }
       Duration estimate = LockEstimate.of(connection, from, to, old);
       boolean onlyIndexes = LockEstimate.onlyIndexes(from, to, old);
@@ -220,10 +226,7 @@ public final class Preparation {
   public static void clean(Connection connection, SchemaWriter writer, Duration most)
       throws SQLException {
     List<SchemaRow> left =
-        new SchemaRows(connection)
-            .read().stream()
-                .filter(row -> row.table().startsWith(PreparedTable.OLD) || isNew(row))
-                .toList();
+        new SchemaRows(connection).ofPrefixes(PreparedTable.OLD, PreparedTable.NEW);
     for (SchemaRow index : left) {
       if (index.type().equals("index") && !index.sql().isEmpty()) {
         readAhead(connection, index.name());
@@ -248,10 +251,6 @@ public final class Preparation {
         new Query(connection, "SELECT pageno FROM temp.dbstat('main',1) WHERE name=?1")) {
       var unused = pages.bind(1, index).number(0);
     }
-  }
-
-  private static boolean isNew(SchemaRow row) {
-    return row.table().startsWith(PreparedTable.NEW);
   }
 
   private static void drop(Connection connection, SchemaWriter writer, SchemaRow left)

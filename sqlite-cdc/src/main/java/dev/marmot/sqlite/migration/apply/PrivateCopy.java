@@ -21,7 +21,7 @@ record PrivateCopy(Connection connection) implements SchemaGate {
   public void lock() {}
 
   @Override
-  public void expect(KnownFile next) {}
+  public void expect(KnownFile next, Connection transaction) {}
 
   @Override
   public void committed() {}

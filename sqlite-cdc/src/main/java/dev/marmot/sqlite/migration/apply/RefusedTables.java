@@ -67,7 +67,7 @@ final class RefusedTables {
         schema.renameTable(old.name(), table.name());
       }
       if (!asKnown.isEmpty()
-          && TablePlan.of(from, to, table) == TablePlan.RENAME
+          && TablePlan.of(from, to, table).editsText()
           && table.columns().containsAll(old.columns())) {
         long place = asKnown.get(0).place();
         schema.write(

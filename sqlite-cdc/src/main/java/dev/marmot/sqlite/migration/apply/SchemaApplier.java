@@ -116,7 +116,7 @@ public final class SchemaApplier {
                 if (asKnown[0]) {
                   KnownFile after = change.apply(before).with(Header.read(connection));
                   SchemaMemory.save(connection, after);
-                  gate.expect(after);
+                  gate.expect(after, connection);
                 }
                 return made;
               });

@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.migration.apply;
 
+import com.google.common.collect.Maps;
 import dev.marmot.sqlite.file.db.Statements;
 import dev.marmot.sqlite.file.ddl.FileSchema;
 import dev.marmot.sqlite.file.ddl.MigratedTable;
@@ -10,6 +11,7 @@ import dev.marmot.sqlite.file.triggers.Hooks;
 import dev.marmot.sqlite.migration.apply.SchemaRows.SchemaRow;
 import dev.marmot.sqlite.schema.Autoincrement;
 import dev.marmot.sqlite.schema.DatabaseSchema;
+import dev.marmot.sqlite.schema.SchemaText;
 import dev.marmot.sqlite.schema.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -114,15 +116,21 @@ public final class SchemaConversion {
     List<MigratedTable> renamed = new ArrayList<>();
     Map<MigratedTable, MigratedTable> copied = new LinkedHashMap<>();
     List<MigratedTable> created = new ArrayList<>();
-    List<MigratedTable> changed = new ArrayList<>(from.tables().values());
+    List<MigratedTable> extended = new ArrayList<>();
+    Map<Long, MigratedTable> losing = new LinkedHashMap<>(from.tables());
     for (MigratedTable table : to.tables().values()) {
       switch (refused.contains(table.id()) ? TablePlan.KEEP : TablePlan.of(from, to, table)) {
-        case KEEP -> changed.removeIf(old -> old.id() == table.id());
+        case KEEP -> losing.remove(table.id());
+        case EXTEND -> {
+          losing.remove(table.id());
+          extended.add(table);
+        }
         case RENAME -> renamed.add(table);
         case REBUILD -> copied.put(table, from.tables().get(table.id()));
         case CREATE -> created.add(table);
       }
     }
+    List<MigratedTable> changed = List.copyOf(losing.values());
     Sequences sequences = Sequences.take(connection, changed);
     dependants.drop(changed);
     for (MigratedTable old : changed) {
@@ -133,7 +141,7 @@ public final class SchemaConversion {
     for (MigratedTable old : copied.values()) {
       moveAway(old);
     }
-    rename(renamed);
+    rename(renamed, extended);
     refused.follow(schema);
 
     for (MigratedTable table : created) {
@@ -183,7 +191,8 @@ public final class SchemaConversion {
    * Columns behind the old ones come with the text: ALTER TABLE would read all rows of a STRICT
    * table for them.
    */
-  private void rename(List<MigratedTable> tables) throws SQLException {
+  private void rename(List<MigratedTable> tables, List<MigratedTable> extended)
+      throws SQLException {
     Map<String, MigratedTable> byOldName = new HashMap<>();
     for (MigratedTable table : tables) {
       byOldName.put(Sql.fold(old(table).name()), table);
@@ -192,7 +201,19 @@ public final class SchemaConversion {
     for (SchemaRow row : schema.of(byOldName.keySet())) {
       changed.add(renamed(row, Objects.requireNonNull(byOldName.get(Sql.fold(row.table())))));
     }
+    Map<String, MigratedTable> byName = Maps.uniqueIndex(extended, it -> Sql.fold(it.name()));
+    for (SchemaRow row : schema.of(byName.keySet())) {
+      if (row.type().equals("table")) {
+        changed.add(
+            withText(row, plain(Objects.requireNonNull(byName.get(Sql.fold(row.name())))).sql()));
+      }
+    }
     schema.write(changed);
+  }
+
+  /** What key blocks have added stays, since SQLite parses all tables after each edit. */
+  private static SchemaRow withText(SchemaRow row, String sql) {
+    return row.with(row.type().equals("table") ? Autoincrement.markedAs(row.sql(), sql) : sql);
   }
 
   private SchemaRow renamed(SchemaRow row, MigratedTable table) {
@@ -238,18 +259,31 @@ public final class SchemaConversion {
     Map<String, String> texts = new HashMap<>();
     to.tables().values().stream()
         .filter(table -> !refused.contains(table.id()))
-        .forEach(table -> texts.put("table " + Sql.fold(table.name()), table.sql()));
+        .forEach(table -> texts.put(key("table", table.name()), table.sql()));
     to.objects().stream()
         .filter(object -> !refused.contains(object.table()))
         .filter(object -> !dependants.held().containsKey(object))
-        .forEach(object -> texts.put(object.type() + " " + Sql.fold(object.name()), object.sql()));
+        .forEach(object -> texts.put(key(object.type(), object.name()), object.sql()));
+    Set<String> outdated = new HashSet<>();
+    for (SchemaText.Row row : schema.declared()) {
+      String sql = texts.getOrDefault(key(row.type(), row.name()), row.sql());
+      if (sql.equals(row.sql()) || sql.equals(Autoincrement.unmarked(row.sql()))) {
+        texts.remove(key(row.type(), row.name()));
+      } else {
+        outdated.add(row.table());
+      }
+    }
     List<SchemaRow> changed = new ArrayList<>();
-    for (SchemaRow row : schema.declared()) {
-      String sql = texts.getOrDefault(row.type() + " " + Sql.fold(row.name()), row.sql());
-      if (!sql.equals(row.sql()) && !sql.equals(Autoincrement.unmarked(row.sql()))) {
-        changed.add(row.with(sql));
+    for (SchemaRow row : schema.of(outdated)) {
+      String sql = texts.get(key(row.type(), row.name()));
+      if (sql != null && !row.sql().isEmpty()) {
+        changed.add(withText(row, sql));
       }
     }
     schema.write(changed);
+  }
+
+  private static String key(String type, String name) {
+    return type + " " + Sql.fold(name);
   }
 }

@@ -4,6 +4,7 @@ import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.db.SchemaEdit;
 import dev.marmot.sqlite.file.db.Statements;
 import dev.marmot.sqlite.file.ddl.TableText;
+import dev.marmot.sqlite.schema.SchemaText;
 import dev.marmot.sqlite.schema.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -57,16 +58,27 @@ final class SchemaRows {
   }
 
   /** Those that have a text of the application. */
-  List<SchemaRow> declared() throws SQLException {
-    return read("sql NOT NULL AND name NOT GLOB '__marmot_[0-9]*'");
+  List<SchemaText.Row> declared() throws SQLException {
+    return SchemaText.of(connection).rows().stream()
+        .filter(row -> !row.own() && !row.sql().isEmpty())
+        .toList();
   }
 
   /** Some tables, and all that stands on them. */
   List<SchemaRow> of(Collection<String> tables) throws SQLException {
+    return tables.isEmpty()
+        ? List.of()
+        : read(
+            tables.stream()
+                .map(Sql::literal)
+                .collect(Collectors.joining(",", "tbl_name COLLATE NOCASE IN (", ")")));
+  }
+
+  /** The same for the tables whose names begin so. */
+  List<SchemaRow> ofPrefixes(String one, String other) throws SQLException {
     return read(
-        tables.stream()
-            .map(Sql::literal)
-            .collect(Collectors.joining(",", "tbl_name COLLATE NOCASE IN (", ")")));
+        "tbl_name GLOB %s OR tbl_name GLOB %s"
+            .formatted(Sql.literal(one + "*"), Sql.literal(other + "*")));
   }
 
   private List<SchemaRow> read(String condition) throws SQLException {

@@ -78,7 +78,7 @@ public final class SchemaTransaction implements AutoCloseable {
     }
     PossibleDeletes.settleAll(file.connection, file.options.schemaReader());
     AppliedSchema applied = new SchemaFollower(file, known, tables).apply(target);
-    file.gate.expect(applied.after());
+    file.gate.expect(applied.after(), file.connection);
     if ((!applied.visible() && !file.isCopy())
         || !file.options.keeps(SchemaRule.SCHEMA_COMES_WITH_ROWS)) {
       commit();

@@ -8,6 +8,7 @@ import dev.marmot.sqlite.file.ddl.TableText;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.SqlTokens.Kind;
 import dev.marmot.sqlite.schema.SqlTokens.Token;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 
@@ -15,6 +16,8 @@ import java.util.Set;
 enum TablePlan {
   /** Nothing: its text is the same to the letter. */
   KEEP,
+  /** No name changes, and perhaps columns come behind the last one. Its triggers stay. */
+  EXTEND,
   /** Its rows stay where they are; names change, and perhaps columns come behind the last one. */
   RENAME,
   /** All rows are copied into a new table. */
@@ -34,7 +37,25 @@ enum TablePlan {
         && ids(old).equals(ids(table))) {
       return KEEP;
     }
-    return storedAlike(from, to, old, table) ? RENAME : REBUILD;
+    if (!storedAlike(from, to, old, table)) {
+      return REBUILD;
+    }
+    boolean sameNames =
+        old.name().equals(table.name())
+            && Collections.indexOfSubList(names(table), names(old)) == 0;
+    return sameNames ? EXTEND : RENAME;
+  }
+
+  /** Whether only the table's text changes. */
+  boolean editsText() {
+    return this == EXTEND || this == RENAME;
+  }
+
+  /** With those of generated columns. */
+  private static List<String> names(MigratedTable table) {
+    return TableText.parse(table.sql()).columns().stream()
+        .map(it -> it.tokens().getFirst().value())
+        .toList();
   }
 
   /** Whether SQLite reads the rows of the old table as rows of the new one. */

@@ -3,7 +3,7 @@ package dev.marmot.sqlite.migration.capture;
 import dev.marmot.sqlite.file.ddl.ColumnDeclarations;
 import dev.marmot.sqlite.file.ddl.MigratedColumn;
 import dev.marmot.sqlite.file.ddl.MigratedTable;
-import dev.marmot.sqlite.migration.capture.Layout.Column;
+import dev.marmot.sqlite.file.ddl.StoredColumn;
 import dev.marmot.sqlite.migration.capture.Layout.Table;
 import dev.marmot.sqlite.schema.Sql;
 import dev.marmot.sqlite.schema.TableSchema.KeyColumn;
@@ -31,7 +31,7 @@ record ColumnMatch(MigratedTable known, Table after, Map<String, MigratedColumn>
    */
   static Optional<ColumnMatch> of(MigratedTable known, Optional<Table> before, Table after) {
     Map<String, MigratedColumn> staying = new HashMap<>();
-    for (Column column : after.columns()) {
+    for (StoredColumn column : after.columns()) {
       known.column(column.name()).ifPresent(same -> staying.put(column.name(), same));
     }
     List<KeyColumn> key = after.schema().shape().rowidKey() ? List.of() : after.schema().key();
@@ -93,7 +93,7 @@ record ColumnMatch(MigratedTable known, Table after, Map<String, MigratedColumn>
   }
 
   /** Present columns that stand for no known one yet. */
-  List<Column> added() {
+  List<StoredColumn> added() {
     return after.columns().stream().filter(c -> !staying.containsKey(c.name())).toList();
   }
 

@@ -1,10 +1,10 @@
 package dev.marmot.sqlite.migration.capture;
 
-import dev.marmot.sqlite.file.db.Query;
 import dev.marmot.sqlite.file.ddl.FileSchema;
 import dev.marmot.sqlite.file.ddl.FileSchemaReader;
 import dev.marmot.sqlite.file.ddl.MigratedColumn;
 import dev.marmot.sqlite.file.ddl.MigratedTable;
+import dev.marmot.sqlite.file.ddl.StoredColumn;
 import dev.marmot.sqlite.file.ddl.state.Header;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.SchemaReader;
@@ -13,7 +13,6 @@ import dev.marmot.sqlite.schema.TablePatterns;
 import dev.marmot.sqlite.schema.TableSchema;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -36,9 +35,9 @@ record Layout(Header header, FileSchema named, Map<String, Table> tables, Set<St
    *
    * @param columns stored columns in table order
    */
-  record Table(TableSchema schema, MigratedTable named, List<Column> columns) {
+  record Table(TableSchema schema, MigratedTable named, List<StoredColumn> columns) {
     /** The column that SQLite finds under this name. */
-    Optional<Column> column(String name) {
+    Optional<StoredColumn> column(String name) {
       String folded = Sql.fold(name);
       return columns.stream().filter(c -> Sql.fold(c.name()).equals(folded)).findFirst();
     }
@@ -59,21 +58,13 @@ record Layout(Header header, FileSchema named, Map<String, Table> tables, Set<St
     }
   }
 
-  /**
-   * A stored column.
-   *
-   * @param affinity what SQLite makes of values that are stored here
-   * @param notNull NULL is refused
-   */
-  record Column(String name, String affinity, boolean notNull) {}
-
   /** Reads in the connection's transaction. */
   static Layout read(Connection connection, TablePatterns excluded) throws SQLException {
     DatabaseSchema schema = new SchemaReader(excluded).read(connection);
     FileSchema named = FileSchemaReader.read(connection, schema, excluded);
     Map<String, TableSchema> replicated = new HashMap<>();
     schema.tables().values().forEach(table -> replicated.put(Sql.fold(table.name()), table));
-    Map<String, List<Column>> columns = columns(connection);
+    Map<String, List<StoredColumn>> columns = StoredColumn.read(connection);
     Map<String, Table> tables = new LinkedHashMap<>();
     for (MigratedTable table : named.tables().values()) {
       String name = Sql.fold(table.name());
@@ -87,26 +78,5 @@ record Layout(Header header, FileSchema named, Map<String, Table> tables, Set<St
         named,
         Collections.unmodifiableMap(tables),
         schema.refused().stream().map(t -> Sql.fold(t.table())).collect(Collectors.toSet()));
-  }
-
-  private static Map<String, List<Column>> columns(Connection connection) throws SQLException {
-    Map<String, List<Column>> columns = new HashMap<>();
-    try (Query query =
-        new Query(
-            connection,
-            "SELECT t.name, c.name, c.type, t.strict AND upper(c.type)='ANY', c.\"notnull\""
-                + " FROM pragma_table_list AS t, pragma_table_xinfo(t.name,'main') AS c"
-                + " WHERE t.schema='main' AND t.type='table' AND c.hidden=0 ORDER BY c.cid")) {
-      query.forEach(
-          row ->
-              columns
-                  .computeIfAbsent(Sql.fold(row.text(0)), t -> new ArrayList<>())
-                  .add(
-                      new Column(
-                          row.text(1),
-                          Sql.affinityOf(row.number(3) != 0 ? "" : row.text(2)),
-                          row.number(4) != 0)));
-    }
-    return columns;
   }
 }

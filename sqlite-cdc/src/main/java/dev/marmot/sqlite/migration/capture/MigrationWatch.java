@@ -65,7 +65,7 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
   private final ReentrantLock lock = new ReentrantLock();
   private final AtomicInteger unwatchedRebuilds = new AtomicInteger();
   private volatile KnownFile known;
-  private @Nullable KnownFile uncommitted;
+  private @Nullable Expected uncommitted;
   private volatile long settledVersion = -1;
   private volatile boolean adopting;
   private volatile @Nullable Quiet quiet;
@@ -75,6 +75,8 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
 
   /** As they were when the schema was last seen to be the known one. */
   private @Nullable TableDefinitions definitions;
+
+  private record Expected(KnownFile file, TableDefinitions definitions) {}
 
   private MigrationWatch(
       Connection connection,
@@ -203,15 +205,17 @@ public final class MigrationWatch implements SchemaGate, AutoCloseable {
   }
 
   @Override
-  public void expect(KnownFile next) {
+  public void expect(KnownFile next, Connection transaction) throws SQLException {
     application.confirmApply();
-    uncommitted = next;
+    // That connection has parsed the schema already.
+    uncommitted = new Expected(next, TableDefinitions.read(transaction));
   }
 
   @Override
   public void committed() throws SQLException {
     if (uncommitted != null) {
-      known = uncommitted;
+      known = uncommitted.file();
+      definitions = uncommitted.definitions();
     }
     if (!adopting && options.keeps(SchemaRule.PIN_IS_RENEWED)) {
       var unused = look(true);

@@ -2,7 +2,7 @@ package dev.marmot.sqlite.migration.capture;
 
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.file.ddl.MigratedColumn;
-import dev.marmot.sqlite.migration.capture.Layout.Column;
+import dev.marmot.sqlite.file.ddl.StoredColumn;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -30,8 +30,8 @@ final class RenamedColumns implements TableComparison.Visitor {
       List<MigratedColumn> gone,
       List<MigratedColumn> before,
       List<MigratedColumn> added,
-      List<Column> after) {
-    List<String> names = after.stream().map(Column::name).toList();
+      List<StoredColumn> after) {
+    List<String> names = after.stream().map(StoredColumn::name).toList();
     for (int i = 0; i < gone.size(); i++) {
       for (int j = 0; j < added.size(); j++) {
         boolean samePlace = names.indexOf(added.get(j).name()) == before.indexOf(gone.get(i));

@@ -5,8 +5,8 @@ import dev.marmot.sqlite.TableShape;
 import dev.marmot.sqlite.file.ddl.ColumnDeclarations;
 import dev.marmot.sqlite.file.ddl.MigratedColumn;
 import dev.marmot.sqlite.file.ddl.MigratedTable;
+import dev.marmot.sqlite.file.ddl.StoredColumn;
 import dev.marmot.sqlite.file.table.RowReader.StoredRow;
-import dev.marmot.sqlite.migration.capture.Layout.Column;
 import dev.marmot.sqlite.migration.capture.Layout.Table;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -48,7 +48,7 @@ final class RowMapping {
         continue;
       }
       String from = was.get().name();
-      Column is = after.column(name).orElseThrow();
+      StoredColumn is = after.column(name).orElseThrow();
       String affinity = is.affinity();
       cells.add(
           new Cell(

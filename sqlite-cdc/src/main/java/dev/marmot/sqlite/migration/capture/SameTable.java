@@ -7,7 +7,7 @@ import dev.marmot.sqlite.file.ddl.ComputedDefault;
 import dev.marmot.sqlite.file.ddl.FileSchema;
 import dev.marmot.sqlite.file.ddl.MigratedColumn;
 import dev.marmot.sqlite.file.ddl.MigratedTable;
-import dev.marmot.sqlite.migration.capture.Layout.Column;
+import dev.marmot.sqlite.file.ddl.StoredColumn;
 import dev.marmot.sqlite.migration.capture.Layout.Table;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -41,7 +41,7 @@ final class SameTable {
   MigratedTable identify(Optional<TableComparison> rows) throws SQLException {
     List<MigratedColumn> gone = match.gone();
     List<MigratedColumn> added = new ArrayList<>();
-    for (Column column : match.added()) {
+    for (StoredColumn column : match.added()) {
       added.add(added(column, rows));
     }
     Map<String, MigratedColumn> same = Map.of();
@@ -52,7 +52,7 @@ final class SameTable {
     }
     Set<Long> notNull = known.notNull();
     List<MigratedColumn> columns = new ArrayList<>();
-    for (Column column : is.columns()) {
+    for (StoredColumn column : is.columns()) {
       MigratedColumn former = match.staying().getOrDefault(column.name(), same.get(column.name()));
       if (former == null) {
         columns.add(
@@ -65,7 +65,8 @@ final class SameTable {
     return is.identified(known.id(), columns);
   }
 
-  private MigratedColumn added(Column column, Optional<TableComparison> rows) throws SQLException {
+  private MigratedColumn added(StoredColumn column, Optional<TableComparison> rows)
+      throws SQLException {
     String name = column.name();
     MigratedColumn declared = declared(schema.newColumnId(known.id(), name), name);
     boolean unique =
@@ -76,7 +77,8 @@ final class SameTable {
 
   /** A column that no longer allows NULL. Rows that lack it altogether keep their former fill. */
   private MigratedColumn required(
-      MigratedColumn former, Column column, Optional<TableComparison> rows) throws SQLException {
+      MigratedColumn former, StoredColumn column, Optional<TableComparison> rows)
+      throws SQLException {
     MigratedColumn declared = declared(former.id(), column.name());
     return former.fill() == SqliteValue.Null.NULL
         ? uniform(declared, List.of(former.name()), rows)

@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.migration.capture;
 
+import com.google.common.collect.Sets;
 import dev.marmot.sqlite.file.ddl.FileSchema;
 import dev.marmot.sqlite.file.ddl.MigratedTable;
 import dev.marmot.sqlite.file.ddl.SchemaChange.HeaderNumber;
@@ -13,6 +14,7 @@ import dev.marmot.sqlite.file.ddl.SchemaChange.TableDropped;
 import dev.marmot.sqlite.file.ddl.SchemaObject;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 
 /** The steps from one schema to the next, in an order in which they can be done. Pure. */
 final class SchemaSteps {
@@ -21,10 +23,14 @@ final class SchemaSteps {
   /** Steps for all that differs; none when nothing does. */
   static List<Step> between(FileSchema before, FileSchema after) {
     List<Step> steps = new ArrayList<>();
+    Set<SchemaObject> staying =
+        Sets.intersection(Set.copyOf(before.objects()), Set.copyOf(after.objects()));
     for (SchemaObject object : before.objects()) {
       // With its table an object goes by itself.
       boolean stands = object.table() == 0 || after.tables().containsKey(object.table());
-      if (stands && after.objects().stream().noneMatch(o -> o.is(object.kind(), object.name()))) {
+      if (stands
+          && !staying.contains(object)
+          && after.objects().stream().noneMatch(o -> o.is(object.kind(), object.name()))) {
         steps.add(new ObjectDropped(object.kind(), object.name()));
       }
     }
@@ -42,7 +48,7 @@ final class SchemaSteps {
       }
     }
     for (SchemaObject object : after.objects()) {
-      if (!before.objects().contains(object)) {
+      if (!staying.contains(object)) {
         steps.add(new ObjectSet(object));
       }
     }

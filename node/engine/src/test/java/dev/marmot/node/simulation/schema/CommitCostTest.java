@@ -152,6 +152,28 @@ final class CommitCostTest {
   }
 
   @Test
+  void addedColumn_leavesMarmotsTriggersInPlace() throws SQLException {
+    application.run(
+        "CREATE TRIGGER mark AFTER INSERT ON t BEGIN UPDATE t SET n=n+1 WHERE id=new.id; END");
+    var unused = replicate("INSERT INTO t(n) VALUES(100)");
+    List<String> compiled = new ArrayList<>();
+    StatementCount.listen((_, sql) -> compiled.add(sql));
+    try {
+      application.run("ALTER TABLE t ADD COLUMN extra TEXT CHECK(extra<>'')");
+      unused = replicate("INSERT INTO t(n, extra) VALUES(200, 'new')");
+    } finally {
+      StatementCount.listen((_, _) -> {});
+    }
+
+    assertThat(compiled).noneMatch(sql -> sql.matches("(?is)(CREATE|DROP) TRIGGER.*__marmot_.*"));
+    String all =
+        "SELECT sql FROM sqlite_schema WHERE name IN ('t','mark') UNION ALL SELECT n||extra FROM t WHERE n>200";
+    try (SqlFile other = new SqlFile(directory.resolve("n2.db"))) {
+      assertThat(other.query(all)).hasSize(2 + COMMITS).isEqualTo(application.query(all));
+    }
+  }
+
+  @Test
   void step_withoutACommit_runsNoStatement() throws SQLException {
     Origin origin = nodes.get(0).origin();
     assertThat(statements(() -> origin.step(now += 10, false))).isZero();

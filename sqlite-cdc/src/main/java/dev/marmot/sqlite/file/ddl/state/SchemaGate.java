@@ -1,5 +1,6 @@
 package dev.marmot.sqlite.file.ddl.state;
 
+import java.sql.Connection;
 import java.sql.SQLException;
 
 /**
@@ -17,7 +18,7 @@ public interface SchemaGate {
   void lock();
 
   /** The open transaction makes this the known schema if it commits before {@link #unlock}. */
-  void expect(KnownFile next);
+  void expect(KnownFile next, Connection transaction) throws SQLException;
 
   /** Marmot has committed a transaction. */
   void committed() throws SQLException;
