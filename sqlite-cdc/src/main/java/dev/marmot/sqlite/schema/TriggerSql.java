@@ -3,6 +3,7 @@ package dev.marmot.sqlite.schema;
 import dev.marmot.sqlite.schema.SqlTokens.Token;
 import dev.marmot.sqlite.schema.TableSchema.UserTrigger.Event;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -15,13 +16,17 @@ import java.util.stream.Stream;
  * @param event that fires it
  * @param writes folded names of the tables that the body writes
  * @param raises the body may refuse the statement
- * @param reads folded names that follow FROM or JOIN in it
+ * @param reads its {@linkplain #sources sources}
  * @param calls names that stand before a bracket in the trigger, and may be functions
  */
 public record TriggerSql(
     Event event, List<String> writes, boolean raises, Set<String> reads, Set<String> calls) {
   private static final Set<String> STATEMENTS =
       Set.of("insert", "update", "delete", "replace", "select", "with");
+
+  /** Words that end a FROM clause, or show that brackets in it hold a query. */
+  private static final List<String> AFTER_FROM =
+      List.of("WHERE", "GROUP", "HAVING", "ORDER", "LIMIT", "SELECT", "VALUES", "SET");
 
   public TriggerSql {
     writes = List.copyOf(writes);
@@ -42,7 +47,8 @@ public record TriggerSql(
       first = tokens.get(i).symbol(';');
       raises |= tokens.get(i).is("RAISE") && i + 1 < tokens.size() && tokens.get(i + 1).symbol('(');
     }
-    return new TriggerSql(event(tokens), writes, raises, reads(tokens, body), calls(tokens));
+    return new TriggerSql(
+        event(tokens), writes, raises, sources(tokens.subList(body, tokens.size())), calls(tokens));
   }
 
   /** The folded names of the tables that a script updates or deletes from, outside of triggers. */
@@ -116,15 +122,36 @@ public record TriggerSql(
         .orElseThrow();
   }
 
-  private static Set<String> reads(List<Token> tokens, int body) {
-    Set<String> reads = new HashSet<>();
-    for (int i = body; i + 1 < tokens.size(); i++) {
-      boolean deletes = tokens.get(i - 1).is("DELETE");
-      if ((tokens.get(i).is("FROM") && !deletes) || tokens.get(i).is("JOIN")) {
-        reads.add(Sql.fold(tokens.get(i + 1).value()));
+  /** The folded names of the tables and views that statements select from. */
+  public static Set<String> sources(List<Token> tokens) {
+    Set<String> sources = new HashSet<>();
+    BitSet inFrom = new BitSet(); // by depth of brackets
+    int depth = 0;
+    boolean expected = false;
+    for (int i = 1; i < tokens.size(); i++) {
+      Token token = tokens.get(i);
+      Token before = tokens.get(i - 1);
+      boolean qualifies =
+          token.symbol('.') || (i + 1 < tokens.size() && tokens.get(i + 1).symbol('.'));
+      if (token.symbol('(')) {
+        expected &= !before.is("IN");
+        inFrom.set(++depth, expected);
+      } else if (token.symbol(')')) {
+        depth = Math.max(0, depth - 1);
+      } else if (token.symbol(';') || AFTER_FROM.stream().anyMatch(token::is)) {
+        inFrom.clear(depth);
+        expected = false;
+      } else if (token.is("FROM") && !before.is("DELETE") && !before.is("DISTINCT")) {
+        inFrom.set(depth);
+        expected = true;
+      } else if (token.is("JOIN") || token.is("IN") || (token.symbol(',') && inFrom.get(depth))) {
+        expected = true;
+      } else if (expected && !qualifies) {
+        sources.add(Sql.fold(token.value()));
+        expected = false;
       }
     }
-    return reads;
+    return sources;
   }
 
   private static Set<String> calls(List<Token> tokens) {

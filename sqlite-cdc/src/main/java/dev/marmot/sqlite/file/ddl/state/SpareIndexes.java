@@ -78,13 +78,8 @@ public final class SpareIndexes {
   }
 
   private static void addSources(String sql, Map<String, String> views, Set<String> read) {
-    List<Token> tokens = SqlTokens.of(sql);
-    for (int at = 1; at < tokens.size(); at++) {
-      Token before = tokens.get(at - 1);
-      String name = Sql.fold(tokens.get(at).value());
-      if ((before.is("FROM") || before.is("JOIN") || before.symbol(','))
-          && read.add(name)
-          && views.containsKey(name)) {
+    for (String name : TriggerSql.sources(SqlTokens.of(sql))) {
+      if (read.add(name) && views.containsKey(name)) {
         addSources(views.get(name), views, read);
       }
     }
