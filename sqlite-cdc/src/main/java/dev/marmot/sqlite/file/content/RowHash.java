@@ -31,7 +31,7 @@ public final class RowHash {
 
   private final int[] order;
   private final HashStream128 stream = stream();
-  private final Consumer<SqliteValue> appending = value -> append(value, stream);
+  private final Consumer<SqliteValue> adding = this::add;
 
   RowHash(TableSchema table) {
     List<String> columns = table.columns();
@@ -92,9 +92,13 @@ public final class RowHash {
   /** Of a row that has its key, and then its other columns {@linkplain #ordered as they count}. */
   HashValue128 of(List<SqliteValue> key, Query.Row row) throws SQLException {
     stream.reset();
-    key.forEach(appending);
-    row.forEachValue(key.size(), order.length, appending);
+    key.forEach(adding);
+    row.forEachValue(key.size(), order.length, adding);
     return stream.get();
+  }
+
+  private void add(SqliteValue value) {
+    append(value, stream);
   }
 
   HashValue128 of(List<SqliteValue> key, List<SqliteValue> values) {
