@@ -1,6 +1,5 @@
 package dev.marmot.node.failover.primary;
 
-import com.google.common.collect.Maps;
 import dev.marmot.raft.NodeId;
 import dev.marmot.sqlite.ReplicaState.LastApplied;
 import java.time.Duration;
@@ -33,16 +32,16 @@ final class SoleWriter {
    * @param applied the newest applied change set of each node
    */
   Optional<NodeId> look(long now, Map<Integer, LastApplied> applied) {
-    Map<Integer, Long> sent = Maps.transformEntries(applied, this::sentSinceStart);
-    long all = sent.values().stream().mapToLong(Long::longValue).sum();
+    long all = applied.entrySet().stream().mapToLong(this::sentSinceStart).sum();
     if (atStart.isEmpty()) {
       begin(now, applied);
     } else if (now - began >= PERIOD_MILLIS && all >= PERIOD_CHANGE_SETS) {
       Optional<NodeId> before = dominant;
       dominant =
-          Maps.filterValues(sent, it -> it >= SHARE * all).keySet().stream()
+          applied.entrySet().stream()
+              .filter(it -> sentSinceStart(it) >= SHARE * all)
               .findAny()
-              .map(NodeId::new);
+              .map(it -> new NodeId(it.getKey()));
       boolean free = chosen.isEmpty() || now - chosenAt >= KEEP_MILLIS;
       if (free && dominant.isPresent() && dominant.equals(before) && !dominant.equals(chosen)) {
         chosen = dominant;
@@ -59,8 +58,9 @@ final class SoleWriter {
   }
 
   /** Each epoch numbers its change sets anew. */
-  private long sentSinceStart(int node, LastApplied newest) {
-    LastApplied first = atStart.getOrDefault(node, LastApplied.NONE);
+  private long sentSinceStart(Map.Entry<Integer, LastApplied> node) {
+    LastApplied newest = node.getValue();
+    LastApplied first = atStart.getOrDefault(node.getKey(), LastApplied.NONE);
     return newest.number() - (newest.epoch() == first.epoch() ? first.number() : 0);
   }
 }
