@@ -71,18 +71,13 @@ public final class SchemaMemory {
             new Query(connection, "INSERT INTO main.__marmot_schema_table VALUES(?1,?2)");
         Query changes =
             new Query(connection, "INSERT INTO main.__marmot_schema_change VALUES(NULL,?1)")) {
-      byte[] content = SchemaCodec.encode(file.schema());
       schema
           .bind(1, file.header().cookie())
           .bind(2, file.header().userVersion())
           .bind(3, file.header().applicationId())
           .bind(4, file.schema().version())
-          .bind(5, content)
-          .bind(
-              6,
-              file.pending().isEmpty() && file.ordered().equals(file.schema())
-                  ? content
-                  : SchemaCodec.encode(file.ordered()))
+          .bind(5, SchemaCodec.encode(file.schema()))
+          .bind(6, SchemaCodec.encode(file.ordered()))
           .update();
       for (Map.Entry<Long, Long> table : file.numbers().entrySet()) {
         tables.bind(1, table.getKey()).bind(2, table.getValue()).update();
