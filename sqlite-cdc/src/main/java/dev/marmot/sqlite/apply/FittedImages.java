@@ -8,6 +8,7 @@ import dev.marmot.sqlite.file.bookkeeping.StoreOptions;
 import dev.marmot.sqlite.file.ddl.FileSchema;
 import dev.marmot.sqlite.file.ddl.ImageFit;
 import dev.marmot.sqlite.file.search.SearchIndex;
+import dev.marmot.sqlite.file.table.TableSet;
 import dev.marmot.sqlite.schema.NameIds;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 final class FittedImages {
   private final SchemaTracker<TableWriter> tracker;
   private final boolean byIdentity;
-  private @Nullable FileSchema schema;
+  private @Nullable TableSet<?> reading;
   private PerShape<ImageFit> fits = new PerShape<>(shape -> ImageFit.UNCHANGED);
 
   FittedImages(SchemaTracker<TableWriter> tracker, StoreOptions options) {
@@ -29,15 +30,15 @@ final class FittedImages {
   }
 
   /** How images of this shape fit the present schema. */
-  @SuppressWarnings("ReferenceEquality") // another object is read when the schema is another one
+  @SuppressWarnings("ReferenceEquality") // each reading makes another object
   ImageFit of(RowImage image) {
     Optional<FileSchema> now = tracker.known();
     if (now.isEmpty() || !byIdentity) {
       return ImageFit.UNCHANGED;
     }
     FileSchema present = now.get();
-    if (present != schema) {
-      schema = present;
+    if (tracker.tables() != reading) {
+      reading = tracker.tables();
       fits =
           new PerShape<>(
               shape ->

@@ -23,6 +23,7 @@ import dev.marmot.sqlite.file.db.Waiting;
 import dev.marmot.sqlite.file.ddl.FileSchema;
 import dev.marmot.sqlite.file.ddl.state.UncertainTable;
 import dev.marmot.sqlite.file.scratch.Scratch;
+import dev.marmot.sqlite.file.table.TableSet;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -68,8 +69,11 @@ public final class MergeState {
   private final AtomicLong appliedSinceRetry = new AtomicLong();
   private Set<Long> uncertain = Set.of();
 
-  /** The schema under which they were read; only a change of it makes a table uncertain. */
-  private @Nullable FileSchema uncertainIn;
+  /**
+   * The reading of the schema under which they were listed; only a migration makes a table
+   * uncertain.
+   */
+  private @Nullable TableSet<?> uncertainIn;
 
   /** Thread-safe. */
   private final Map<String, Warning> lastWarnings = new ConcurrentSkipListMap<>();
@@ -295,21 +299,20 @@ public final class MergeState {
   }
 
   /** Whether {@link #uncertainTables} is worth asking; quick enough for every row. */
-  @SuppressWarnings("ReferenceEquality") // each change makes another object
+  @SuppressWarnings("ReferenceEquality") // each reading makes another object
   boolean mayHaveUncertainTables() {
-    return !uncertain.isEmpty() || tracker.known().orElse(FileSchema.EMPTY) != uncertainIn;
+    return !uncertain.isEmpty() || tracker.tables() != uncertainIn;
   }
 
   /** The identities of the tables that await a comparison with the other nodes. */
-  @SuppressWarnings("ReferenceEquality") // each change makes another object
+  @SuppressWarnings("ReferenceEquality") // each reading makes another object
   public Set<Long> uncertainTables() throws SQLException {
-    FileSchema known = tracker.known().orElse(FileSchema.EMPTY);
-    if (known != uncertainIn) {
+    if (tracker.tables() != uncertainIn) {
       uncertain =
-          UncertainTable.list(connection, known).stream()
+          UncertainTable.list(connection, tracker.known().orElse(FileSchema.EMPTY)).stream()
               .map(UncertainTable::id)
               .collect(Collectors.toSet());
-      uncertainIn = known;
+      uncertainIn = tracker.tables();
     }
     return uncertain;
   }

@@ -145,6 +145,7 @@ public final class SchemaTracker<T extends AutoCloseable> implements AutoCloseab
     return tables.schema().version();
   }
 
+  /** Another object after each reading of the schema, which equal schemas need not be. */
   public TableSet<T> tables() {
     return tables;
   }
