@@ -17,6 +17,7 @@ from .trial import SETTLE_LIMIT, Outcome, Trial
 # The padding travels with each update, so that the Raft logs soon fill a segment that they can delete.
 SCHEMA = "CREATE TABLE shared(id INTEGER PRIMARY KEY, c1 INT, c2 INT, c3 INT, padding BLOB);" + "".join(
     f"INSERT INTO shared VALUES({row}, 0, 0, 0, x'{random.Random(row).randbytes(1200).hex()}');" for row in range(ROWS))
+COMPACTED_AFTER = 20_000  # updates of each application, at the latest
 SNAPSHOT = "return by snapshot"
 INSTALLED = "snapshot installed"  # in a node's log
 
@@ -116,12 +117,19 @@ class Faults:
         outage([lagging])
         others = [node for node in self.trial.nodes if node is not lagging]
         installs = lagging.said().count(INSTALLED)
-        needed = segments(self.trial.nodes)
-        wait(lambda: any(min(starts) > max(needed.get(log, starts)) for log, starts in segments(others).items()),
-             "a Raft log to be compacted", SETTLE_LIMIT, 0.2)
+        self.await_compaction(others)
         outage(also)
         self.bring_back([lagging, *also])
         wait(lambda: lagging.said().count(INSTALLED) > installs, f"{lagging.name} to install a snapshot", 60, 0.2)
+
+    def await_compaction(self, nodes: list[Node]) -> None:
+        """Its limit counts updates, since a slow machine fills the logs slowly."""
+        needed = segments(self.trial.nodes)
+        for _ in range(COMPACTED_AFTER // ROWS):
+            if any(min(starts) > max(needed.get(log, starts)) for log, starts in segments(nodes).items()):
+                return
+            self.await_updates(ROWS)
+        raise RuntimeError(f"no Raft log was compacted during {COMPACTED_AFTER:,} updates of each application")
 
     def bring_back(self, nodes: list[Node]) -> None:
         """Every application commits both before and after the start."""
@@ -133,7 +141,10 @@ class Faults:
 
     def let_write(self) -> None:
         """For a random number of updates, so that the next fault can meet a node that still has a backlog."""
-        more = self.chance.randint(1, ROWS // 2)
+        self.await_updates(self.chance.randint(1, ROWS // 2))
+
+    def await_updates(self, more: int) -> None:
+        """Of each application."""
         for one, count in [(one, one.committed() + more) for one in self.applications]:
             one.await_updates(count)
         self.check_processes()
