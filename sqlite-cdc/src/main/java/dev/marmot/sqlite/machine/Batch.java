@@ -66,6 +66,7 @@ final class Batch {
       int slot = 0;
       for (Action action : entry.actions()) {
         ChangeSet changes = ((Action.Apply) action).changes();
+        phases.advance(changes);
         rowRules.echo(changes, entry.index(), slot++, keepsAside);
         note(changes);
         news.add(observer -> observer.applied(new Placed(changes, List.of())));

@@ -57,7 +57,7 @@ final class EchoRules {
     return action instanceof Action.Apply apply
         && isOwn(apply.changes())
         && (!(changesRows(apply.changes(), window, before.hasKey())
-                || changesPhase(apply.changes(), window)
+                || endsMerging(apply.changes(), window)
                 || movesRows(apply.changes(), window, before.rows() + rows))
             || !rules.keep(Rule.ECHOES_CHANGE_NOTHING));
   }
@@ -111,11 +111,11 @@ final class EchoRules {
                     || (others && store.outlook().hasUniqueIndexes(row.table())));
   }
 
-  private boolean changesPhase(ChangeSet changes, WriterWindow window) {
+  private boolean endsMerging(ChangeSet changes, WriterWindow window) {
     return store
         .outlook()
         .mirrorPhase()
-        .filter(it -> !it.isDecided() || Phases.endsMerging(it, changes, window))
+        .filter(it -> Phases.endsMerging(it, changes, window))
         .isPresent();
   }
 

@@ -105,8 +105,7 @@ final class OpenTransactionsTest {
     try (ForeignNode other = ForeignNode.open(directory, SCHEMA)) {
 
       side.start();
-      inShell("UPDATE t SET n=-1"); // a cluster's first change set is written at once
-      await(() -> side.store.state().lastOf(1).maxSeq() > 0);
+      await(() -> side.store.state().minEpoch().containsKey(1));
       inShell("UPDATE t SET n=1; " + READ);
       long own = side.replicator.flush().toCompletableFuture().join();
       Thread.sleep(2_200); // own rows are settled within two seconds of the last commit

@@ -169,9 +169,10 @@ final class MirrorKeeperTest {
     }
   }
 
-  @Test
-  void largeTransaction_asTheFirstWrite_beginsTheDecidingPhaseOnItsOriginToo() throws Exception {
-    try (MergingCluster cluster = cluster(25_000)) {
+  @ParameterizedTest
+  @ValueSource(ints = {1, 25_000})
+  void firstWrite_beginsTheDecidingPhaseOnItsOriginToo(int rows) throws Exception {
+    try (MergingCluster cluster = cluster(rows)) {
       assertThat(cluster.node(1).store().outlook().mirrorPhase()).contains(MergePhase.NONE);
 
       Shop.execute(cluster.file(1), "UPDATE user SET login=1");
