@@ -69,7 +69,8 @@ class Cluster:
             steps.append(f"{node.name} ready at {time.monotonic() - begin:.1f} s")
 
         def barrier(node: Node) -> str:
-            wait(lambda: node.barrier(20) or failures(self.nodes), f"a barrier on {node.name}", limit)
+            # One barrier for the whole time: under load, each new one would wait for newer writes.
+            wait(lambda: node.barrier(int(limit)) or failures(self.nodes), f"a barrier on {node.name}", limit)
             return f"a barrier on {node.name} at {time.monotonic() - begin:.1f} s"
 
         # At once: a later barrier would also wait for what was written during the earlier ones.

@@ -238,6 +238,7 @@ class Run:
             "of them had seen new ones of others": chains,
             **{f"seconds of the longest {what}": max((line["took"] for line in lines if line["t"] == kind), default=0)
                for what, kind in (("transaction", "ack"), ("checkpoint", "checkpoint"))},
+            "recoveries with slowed writers": self.cluster.eased,
             "snapshots read": len(snapshots), "barriers passed": len(self.passed)})
         faults, operations, conflicts = (
             self.faults.coverage(self.kinds, history), coverage.operations(history), coverage.conflicts(logs))

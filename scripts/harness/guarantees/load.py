@@ -1,12 +1,18 @@
 """A cluster under load: beside each node three applications that write and read its file."""
+import contextlib
 import json
 import os
 import sys
+import threading
 
 from .. import cluster, power
 from ..node import SCRIPTS
 from ..program import Program
 from . import rows
+
+# After so many seconds of a recovery, the writers slow down until it is over. A machine that is too slow for their rate
+# would never catch up, and its speed is not what is judged.
+PATIENCE = 20
 
 
 class Application(Program):
@@ -48,6 +54,7 @@ class LoadedCluster(cluster.Cluster):
             [Application(f"{kind} {node.number}", self.path(f"{kind}-{node.number}.log"), node) for node in nodes]
             for kind in ("writer", "blog", "reader"))
         self.starts = [0] * len(nodes)
+        self.eased = 0  # recoveries that outlasted the patience
 
     def path(self, name):
         """Of a file that belongs to the whole run."""
@@ -60,7 +67,7 @@ class LoadedCluster(cluster.Cluster):
         self.writers[index].start(
             "writer", db=node.db, origin=node.number, start=self.starts[index],
             journal=self.path(f"writes-{node.number}.jsonl"), seed=self.seed, rate=self.rate,
-            stop=self.path("stop-writing"), die=self.path(f"die-{node.number}"),
+            stop=self.path("stop-writing"), die=self.path(f"die-{node.number}"), ease=self.path("ease"),
             synchronous="FULL" if node.disk else "NORMAL")
         if not self.blogs[index].process or self.blogs[index].stopped:
             self.blogs[index].start(
@@ -85,7 +92,16 @@ class LoadedCluster(cluster.Cluster):
 
     def await_replicating(self, limit=120):
         """Returns when every node has what was committed anywhere until now, and says when each step was over."""
-        return self.await_barriers(limit=limit)
+        easing = threading.Timer(PATIENCE, create, [self.path("ease")])
+        easing.start()
+        try:
+            return self.await_barriers(limit=limit)
+        finally:
+            easing.cancel()
+            easing.join()
+            with contextlib.suppress(FileNotFoundError):
+                os.unlink(self.path("ease"))
+                self.eased += 1
 
     def lose_power(self, index, random):
         """Of the server of a node; whether the node was alive until then."""

@@ -26,6 +26,7 @@ class Task:
 
     start: how often it has started; rate: transactions per second; stop: the file that tells it to stop;
     die: when this file appears, the writer kills itself in the middle of a transaction, or after its commit;
+    ease: while this file exists, it makes about one transaction a second;
     synchronous: of SQLite, FULL where power may be lost: what was acknowledged must then be on the disk.
     """
     db: str
@@ -36,6 +37,7 @@ class Task:
     rate: float
     stop: str
     die: str
+    ease: str
     synchronous: str
 
 
@@ -242,6 +244,8 @@ def main(task):
             writer.transaction(f"{task.origin}.{task.start}.{attempts}", dying)
             if chance.random() < 0.005:
                 writer.checkpoint()
+        if os.path.exists(task.ease):
+            time.sleep(1)
         if chance.random() < 0.3:
             continue  # a burst: nothing between two transactions
         time.sleep(chance.expovariate(task.rate * 0.7))
