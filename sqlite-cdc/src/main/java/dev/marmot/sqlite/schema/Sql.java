@@ -74,8 +74,7 @@ public final class Sql {
   /**
    * The condition that two values have the same storage class and the same bits. The operator +
    * takes away the affinities of columns. Only numbers of two classes can be equal, and a division
-   * tells them apart in a fifth of the time that {@code typeof} takes. {@code atan2} tells -0.0
-   * from 0.0.
+   * tells them apart sooner than {@code typeof}. {@code atan2} tells -0.0 from 0.0.
    */
   public static String identical(String one, String other) {
     return ("(+%1$s COLLATE BINARY IS +%2$s AND (+%1$s COLLATE BINARY>='' OR (%1$s*0+1)/2 IS (%2$s*0+1)/2"

@@ -206,7 +206,15 @@ public final class BackupComparison {
 
   private static String sameRow(String sameKey, List<String> columns) {
     List<String> same = new ArrayList<>(List.of(sameKey));
-    columns.forEach(column -> same.add(Sql.identical("m." + column, "s." + column)));
+    for (String column : columns) {
+      // Equal texts and blobs have one storage class. The angle tells the sign of a zero.
+      same.add(
+          """
+          CASE WHEN +m.%1$s COLLATE BINARY IS NOT +s.%1$s THEN 0 WHEN +m.%1$s COLLATE BINARY>='' THEN 1
+          WHEN +m.%1$s COLLATE BINARY=0 AND atan2(m.%1$s,-1)<>atan2(s.%1$s,-1) THEN 0
+          ELSE typeof(m.%1$s)=typeof(s.%1$s) END"""
+              .formatted(column));
+    }
     return Sql.balanced(same, "AND");
   }
 

@@ -12,6 +12,7 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -52,6 +53,23 @@ final class BackupComparisonTest {
             .getOrDefault("t", BackupComparison.Rows.EQUAL);
 
     assertThat(rows.returning() + " " + rows.changing() + " " + rows.vanishing()).isEqualTo(counts);
+  }
+
+  @Test
+  void values_areEqualOnlyWithTheSameClassAndBits(@TempDir Path directory) throws Exception {
+    Path database = directory.resolve("app.db");
+    run(
+        database,
+        """
+        CREATE TABLE t(k INTEGER PRIMARY KEY, v COLLATE NOCASE, w);
+        WITH x(v) AS (VALUES(NULL), (0), (0.0), (-0.0), (1), (1.0), ('1'), (x'31'), ('a'), ('A'))
+        INSERT INTO t(v, w) SELECT a.v, b.v FROM x a, x b""");
+    Path backup = Files.copy(database, directory.resolve("backup.db"));
+    SqliteReplicaStore.open(backup, StoreOptions.defaults("backup")).close();
+    run(database, "UPDATE t SET v=w");
+
+    assertThat(BackupComparison.of(database, SqliteSnapshot.ofCopy(backup), TablePatterns.NONE))
+        .containsEntry("t", new BackupComparison.Rows(0, 10 * 9, 0, false));
   }
 
   private static void run(Path file, String sql) throws SQLException {
