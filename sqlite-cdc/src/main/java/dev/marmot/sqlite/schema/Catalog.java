@@ -16,7 +16,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** The file's list of objects, in maps: files with thousands of tables exist. Immutable. */
-final class Catalog {
+public final class Catalog {
   private static final Pattern HOOK = Pattern.compile("__marmot_(\\d{1,18})_[iud]");
 
   private final List<String> userTables = new ArrayList<>();
@@ -26,7 +26,6 @@ final class Catalog {
   private final Map<String, List<Entry>> definitions = new HashMap<>();
   private final Map<String, Long> hookIds = new HashMap<>();
   private final Set<String> virtual = new HashSet<>();
-  private final Set<String> shadows = new HashSet<>();
 
   private boolean keyBlocks;
 
@@ -34,22 +33,9 @@ final class Catalog {
     text.rows().forEach(this::add);
   }
 
-  static Catalog read(Connection connection) throws SQLException {
-    SchemaText text = SchemaText.of(connection);
-    Catalog shared = text.derived(Catalog.class, Catalog::new);
-    if (!shared.hasVirtualTables()) {
-      return shared;
-    }
-    // Which tables are shadows depends on the connection's modules.
-    Catalog catalog = new Catalog(text);
-    try (Query names =
-        new Query(
-            connection,
-            "SELECT name FROM pragma_table_list WHERE schema='main' AND type='shadow'")) {
-      names.forEach(row -> catalog.shadows.add(Sql.fold(row.text(0))));
-    }
-    Extensions.shadowTables(connection).forEach(name -> catalog.shadows.add(Sql.fold(name)));
-    return catalog;
+  /** As the connection sees it now. */
+  public static Catalog read(Connection connection) throws SQLException {
+    return SchemaText.of(connection).derived(Catalog.class, Catalog::new);
   }
 
   private void add(SchemaText.Row row) {
@@ -114,8 +100,19 @@ final class Catalog {
     return virtual.contains(Sql.fold(table));
   }
 
-  boolean shadow(String table) {
-    return shadows.contains(Sql.fold(table));
+  /** Folded names of the shadow tables. They depend on the connection's modules. */
+  Set<String> shadows(Connection connection) throws SQLException {
+    Set<String> shadows = new HashSet<>();
+    if (hasVirtualTables()) {
+      try (Query names =
+          new Query(
+              connection,
+              "SELECT name FROM pragma_table_list WHERE schema='main' AND type='shadow'")) {
+        names.forEach(row -> shadows.add(Sql.fold(row.text(0))));
+      }
+      Extensions.shadowTables(connection).forEach(name -> shadows.add(Sql.fold(name)));
+    }
+    return shadows;
   }
 
   /** The application's triggers on the table, in firing order. */
@@ -141,6 +138,11 @@ final class Catalog {
    */
   long hookId(String table) {
     return hookIds.getOrDefault(Sql.fold(table), 0L);
+  }
+
+  /** Those numbers, by the folded names of the tables that have one. */
+  public Map<String, Long> hookIds() {
+    return Collections.unmodifiableMap(hookIds);
   }
 
   /** An object and its text. */

@@ -39,11 +39,14 @@ public record LocalEffects(
   public static LocalEffects read(Connection connection, DatabaseSchema schema)
       throws SQLException {
     Catalog catalog = Catalog.read(connection);
+    Set<String> shadows = catalog.shadows(connection);
     Set<String> local =
         catalog.userTables().stream()
             .filter(
                 it ->
-                    !catalog.virtual(it) && !catalog.shadow(it) && !schema.tables().containsKey(it))
+                    !catalog.virtual(it)
+                        && !shadows.contains(Sql.fold(it))
+                        && !schema.tables().containsKey(it))
             .map(Sql::fold)
             .collect(Collectors.toSet());
     if (local.isEmpty()) {

@@ -91,11 +91,12 @@ public final class SchemaReader {
       throws SQLException {
     TableReader reader = new TableReader(connection, catalog);
     Set<String> unknown = unknownModules(connection, catalog);
+    Set<String> shadows = catalog.shadows(connection);
     Map<String, TableSchema> tables = new HashMap<>();
     List<RefusedTable> refused = new ArrayList<>();
     Set<String> maintained = new HashSet<>();
     for (String name : catalog.userTables()) {
-      if (catalog.virtual(name) || catalog.shadow(name) || excluded.match(name)) {
+      if (catalog.virtual(name) || shadows.contains(Sql.fold(name)) || excluded.match(name)) {
         continue;
       }
       try {

@@ -61,6 +61,21 @@ final class SchemaTextTest {
     assertThat(schema.table("t").orElseThrow().columns()).containsExactly("b");
   }
 
+  @Test
+  void moreSchemasThanAreRemembered_areEachReadRight_alsoWhenTheyReturn() throws SQLException {
+    int schemas = 1_100;
+    for (int i = 0; i < schemas + 10; i++) {
+      String column = "c" + i % schemas + "_".repeat(300);
+      run(
+          "DROP TABLE IF EXISTS t; CREATE TABLE t(%1$s UNIQUE, p REFERENCES t(%1$s))"
+              .formatted(column));
+
+      assertThat(new SchemaReader().read(file).table("t").orElseThrow().columns())
+          .containsExactly(column, "p");
+      assertThat(ForeignKey.all(file)).isEqualTo(ForeignKey.of(file, ""));
+    }
+  }
+
   @ParameterizedTest
   @ValueSource(ints = {0, 30})
   void foreignKeys_followEachChangeOfAParent(int others) throws SQLException {

@@ -8,7 +8,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -19,11 +18,9 @@ import java.util.regex.Pattern;
  * @param late tables of which a trigger of the application is younger than a hook: SQLite fires the
  *     youngest first, and one that ends a statement by RAISE(FAIL) must not do so before the hooks
  *     have logged the row that stays
- * @param numbers of the tables that have a trigger which logs keys
  */
-record Census(Map<String, Map<String, String>> hooks, Set<String> late, Map<String, Long> numbers) {
-  private static final Pattern HOOK = Pattern.compile(Sql.OWN_PREFIX + "([0-9]+)_(.*)");
-  private static final Set<String> KEY_HOOKS = Set.of("i", "u", "d");
+record Census(Map<String, Map<String, String>> hooks, Set<String> late) {
+  private static final Pattern HOOK = Pattern.compile(Sql.OWN_PREFIX + "[0-9]+_.*");
   private static final Pattern SPACE = Pattern.compile("\\s+");
 
   static Census read(Connection connection) throws SQLException {
@@ -34,29 +31,24 @@ record Census(Map<String, Map<String, String>> hooks, Set<String> late, Map<Stri
     Map<String, Map<String, String>> hooks = new HashMap<>();
     Set<String> triggered = new HashSet<>();
     Set<String> late = new HashSet<>();
-    Map<String, Long> numbers = new HashMap<>();
     for (SchemaText.Row row : text.rows()) {
       boolean trigger = row.kind() == SchemaText.Kind.TRIGGER;
       if (!trigger && row.kind() != SchemaText.Kind.INDEX) {
         continue;
       }
       String table = Sql.fold(row.table());
-      Matcher hook = HOOK.matcher(row.name());
-      if (row.own() && hook.matches()) {
+      if (row.own() && HOOK.matcher(row.name()).matches()) {
         hooks
             .computeIfAbsent(table, _ -> new HashMap<>())
             .put(row.name(), IncrementSql.without(row.sql()));
         if (trigger) {
           triggered.add(table);
         }
-        if (trigger && KEY_HOOKS.contains(hook.group(2))) {
-          numbers.merge(table, Long.parseLong(hook.group(1)), Math::min);
-        }
       } else if (trigger && triggered.contains(table)) {
         late.add(table);
       }
     }
-    return new Census(hooks, late, Map.copyOf(numbers));
+    return new Census(hooks, late);
   }
 
   Map<String, String> of(String table) {

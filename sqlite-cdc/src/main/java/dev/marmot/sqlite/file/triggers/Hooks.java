@@ -1,6 +1,7 @@
 package dev.marmot.sqlite.file.triggers;
 
 import dev.marmot.sqlite.file.db.Statements;
+import dev.marmot.sqlite.schema.Catalog;
 import dev.marmot.sqlite.schema.DatabaseSchema;
 import dev.marmot.sqlite.schema.SchemaReader;
 import dev.marmot.sqlite.schema.Sql;
@@ -146,7 +147,7 @@ public final class Hooks {
 
   /** The numbers of all tables with hooks, by their names in lower case (ASCII). */
   public static Map<String, Long> numbers(Connection connection) throws SQLException {
-    return Census.read(connection).numbers();
+    return Catalog.read(connection).hookIds();
   }
 
   /**
