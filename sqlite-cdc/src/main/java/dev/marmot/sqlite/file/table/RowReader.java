@@ -273,16 +273,9 @@ public final class RowReader implements AutoCloseable {
 
   /** A row as it stands in the table; the rowid only where it is not the key. Immutable. */
   public record StoredRow(List<SqliteValue> key, List<SqliteValue> values, long rowid) {
-    /**
-     * The row as an image, which has only the key if the values were {@linkplain #upTo not read}.
-     */
+    /** For a row with all its values. */
     public RowImage image(TableShape shape, long keyHash) {
-      TableShape known =
-          !values.isEmpty() || shape.columns().isEmpty()
-              ? shape
-              : new TableShape(
-                  shape.table(), shape.rowidKey(), shape.keyColumns(), List.of(), shape.ids());
-      return new RowImage(known, key, values, false, false, keyHash);
+      return new RowImage(shape, key, values, false, false, keyHash);
     }
   }
 }
