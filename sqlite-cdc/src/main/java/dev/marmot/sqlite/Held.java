@@ -8,7 +8,7 @@ package dev.marmot.sqlite;
 public record Held(long id, RowImage image, int origin, String reason) {
   /**
    * Reason of a row that violates a constraint only until {@code origin} has sent the rest of its
-   * transaction (docs/internals/schema.md#rows-that-violate-a-constraint).
+   * transaction (see {@code ViolatingRows}).
    */
   public static final String WAITING = "it waits for the remaining rows of a transaction";
 

@@ -1,8 +1,12 @@
 package dev.marmot.sqlite;
 
 /**
- * What the order log has said about the mirror's role (docs/internals/merging.md#phases). The file
- * and its mirror both store it. Immutable.
+ * What the order log has said about the mirror's role. The file and its mirror both store it.
+ * Immutable.
+ *
+ * <p>When a primary's term begins, the mirror goes on deciding, because writes from before the term
+ * may still be in flight. The primary's first change set that is neither contended nor patched ends
+ * that.
  *
  * @param decidedSince the mirror has the history from this position on; -1 before its first change
  *     set

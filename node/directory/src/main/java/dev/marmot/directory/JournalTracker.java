@@ -11,8 +11,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Accounts for the writes to a database file by the journal of their transaction
- * (docs/internals/directory.md#changed-pages). Guarded like its {@link PageTracker}.
+ * Accounts for the writes to a database file by the journal of their transaction. Guarded like its
+ * {@link PageTracker}.
  */
 final class JournalTracker implements Closeable {
   private final HeldSidecar sidecar;

@@ -10,6 +10,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Learns from the order of the events on a database and its sidecars which pages may have changed.
  * Whatever it cannot account for stands for all pages. Guarded by the lock of {@link Inotify}.
+ *
+ * <p>A journal or log is opened at its first event, and can then be read after SQLite has deleted
+ * it.
  */
 final class PageTracker implements Inotify.Observer {
   private static final Logger log = LoggerFactory.getLogger(PageTracker.class);

@@ -19,7 +19,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Compares the databases that were read only in part with all their hashes, in slices between two
- * cuts (docs/internals/directory.md#scrubbing).
+ * cuts.
+ *
+ * <p>A file with an unchanged inode, size and time is not scrubbed: a difference there is damage to
+ * the disk, which must not replace the standbys' copies.
  */
 final class Scrubber {
   private static final int SLICE_BYTES = 1 << 20;

@@ -10,8 +10,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the pages of a write-ahead log before SQLite restarts or deletes it
- * (docs/internals/directory.md#changed-pages). Guarded like its {@link PageTracker}.
+ * Collects the pages of a write-ahead log before SQLite restarts or deletes it. Guarded like its
+ * {@link PageTracker}.
  */
 final class WalTracker implements Closeable {
   private final HeldSidecar log;

@@ -137,9 +137,8 @@ public abstract sealed class ReplicaRow permits TableRow, RowWithoutTable {
   }
 
   /**
-   * Makes room inside a change set (docs/internals/sqlite.md#unique-values-that-change-hands):
-   * removes what is stored if its unique columns are going to change, and remembers its rowid for
-   * the {@link #write} that follows.
+   * Makes room inside a change set (see {@code TableWriter}): removes what is stored if its unique
+   * columns are going to change, and remembers its rowid for the {@link #write} that follows.
    */
   public abstract void vacate();
 

@@ -46,8 +46,7 @@ final class RowSql {
 
   private static String insert(
       TableSchema table, List<String> columns, int rows, Parameters parameters) {
-    // OR ABORT: a conflict clause in the schema could drop the row silently, see
-    // docs/internals/sqlite.md#conflict-clauses-in-the-schema.
+    // OR ABORT: a conflict clause in the schema could drop the row silently.
     // The alias: a table may itself be called "excluded".
     // A virtual table knows no upsert.
     return (table.shadow().isPresent() ? "REPLACE" : "INSERT OR ABORT")

@@ -35,7 +35,13 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Writes rows of one table, each by its key. Confined to the applier thread. */
+/**
+ * Writes rows of one table, each by its key. Confined to the applier thread.
+ *
+ * <p>Two rows of one change set may swap a unique value, and no order of single updates can do
+ * that. So all rows that change a unique value are deleted first. They are then inserted again,
+ * those with a remembered rowid first, since a new row could take it.
+ */
 public final class TableWriter implements AutoCloseable {
   /**
    * Triggers for exactly these see no update, so rows are replaced

@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
  * Otherwise they are dropped at the first write to their table and re-created from their own text
  * before the commit, each in its place in the schema table, because SQLite fires triggers in that
  * order, ours among them. The schema cookie is put back: applications do not even parse the schema
- * again, and a crash rolls it all back (docs/internals/sqlite.md#triggers-of-the-application).
+ * again, and a crash rolls it all back (see {@code HiddenTriggers}).
  */
 public final class TriggerSuspension {
   private static final Logger log = LoggerFactory.getLogger(TriggerSuspension.class);

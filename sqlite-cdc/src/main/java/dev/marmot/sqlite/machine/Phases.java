@@ -9,10 +9,7 @@ import dev.marmot.sqlite.apply.MergeTarget;
 import dev.marmot.sqlite.mirror.WriterWindow;
 import java.util.Optional;
 
-/**
- * Moves the {@link MergePhase} with the order log (docs/internals/merging.md#phases). Confined to
- * one apply transaction.
- */
+/** Moves the {@link MergePhase} with the order log. Confined to one apply transaction. */
 record Phases(ApplyTransaction tx, WriterWindow window) {
   private Optional<MergeTarget> mirrored() {
     return Optional.of(tx.merging()).filter(MergeTarget::usesMirror);

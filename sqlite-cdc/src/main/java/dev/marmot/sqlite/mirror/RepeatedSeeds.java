@@ -22,8 +22,10 @@ import java.util.stream.Collectors;
 
 /**
  * Recognises the rows that one migration has inserted on two nodes under generated keys. The later
- * ones are duplicates (docs/internals/schema.md#one-migration-on-several-nodes). Confined to one
- * change set.
+ * ones are duplicates. Confined to one change set.
+ *
+ * <p>Both change sets must have the same rows in a table, because two inserts of the application
+ * can be equal by chance.
  */
 final class RepeatedSeeds {
   private static final Pattern UUID =

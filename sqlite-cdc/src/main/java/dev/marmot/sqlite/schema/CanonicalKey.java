@@ -23,6 +23,12 @@ import java.util.Set;
  * collation of the key's index: NOCASE folds ASCII up to the first NUL and then only compares
  * lengths; RTRIM drops trailing spaces. Both are defined on UTF-8, so SQLite converts the text of
  * UTF-16 files first, and so does this.
+ *
+ * <p>Equal keys need not be identical, as 'a' and 'A', so an update writes the key's columns too.
+ *
+ * <p>SQLite compares two columns with the collation of the left one. So queries put the table's
+ * column on the left, with the collation of the index. Otherwise an existing row could look
+ * missing, and be deleted everywhere.
  */
 public final class CanonicalKey {
   private static final Hasher64 XXH3 = Hashing.xxh3_64();

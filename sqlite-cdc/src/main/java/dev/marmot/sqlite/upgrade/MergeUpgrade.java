@@ -22,9 +22,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Hands the file of an earlier release over to today's rules of merging
- * (docs/internals/merging.md#after-an-upgrade). Each method is one transaction, and may be repeated
- * until the node replicates.
+ * Hands the file of an earlier release over to today's rules of merging. Each method is one
+ * transaction, and may be repeated until the node replicates.
+ *
+ * <p>Killed nodes stand at different positions, and today's rules may decide a stored entry
+ * otherwise than the release that has applied it on another node. So where several nodes write,
+ * each file is marked as <em>awaiting a seed</em>, and neither applies nor captures rows. The
+ * farthest node seeds, and the others install its snapshot.
  */
 public final class MergeUpgrade {
   private static final Duration LOCK_WAIT = Duration.ofMinutes(1);

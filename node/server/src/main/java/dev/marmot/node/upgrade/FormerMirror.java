@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Copies an upgraded file that has no mirror, so that the writes which the application commits
- * before the seed have before-images (docs/internals/merging.md#after-an-upgrade).
+ * before the seed have before-images (see {@code MergeUpgrade}).
  */
 public final class FormerMirror {
   private static final Logger log = LoggerFactory.getLogger(FormerMirror.class);

@@ -119,8 +119,8 @@ final class DifferenceColumns {
   }
 
   /**
-   * The looked-up column on the left, so that its index decides what is equal
-   * (docs/internals/sqlite.md#which-keys-are-equal).
+   * The looked-up column on the left, so that its index decides what is equal (see {@code
+   * CanonicalKey}).
    */
   String keysEqual(String left, List<String> names, String right, List<String> others) {
     List<String> terms = new ArrayList<>();

@@ -157,8 +157,7 @@ final class TableDifference implements AutoCloseable {
       delete("d.op=" + DifferenceSql.CHANGE);
       long deleted = logsUpdates ? newestLogged() : 0;
 
-      // Rows with a rowid of their own first: a new row could take it, see
-      // docs/internals/sqlite.md#unique-values-that-change-hands.
+      // Rows with a rowid of their own first: a new row could take it.
       write("d.op=" + DifferenceSql.CHANGE, replacement::insertChanged, refused);
       if (logsUpdates) {
         logAsUpdates(before, deleted);

@@ -30,9 +30,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Has the tables that do not replicate follow what an apply transaction writes: runs the actions of
- * their foreign keys, and the statements of triggers that write them
- * (docs/internals/sqlite.md#excluded-tables). Confined to the applier thread, {@link #failures}
- * excepted.
+ * their foreign keys, and the statements of triggers that write them. Confined to the applier
+ * thread, {@link #failures} excepted.
+ *
+ * <p>No change set has those effects, and SQLite cannot be left to cause them: the applier writes
+ * rows in any order, and takes a row out for a moment to free its unique values. A cascade would
+ * then delete the sessions of a user who stays. So the actions run for the net changes, just before
+ * the commit.
  */
 public final class LocalFollower {
   private static final String TRIGGER = "__marmot_local";

@@ -12,8 +12,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the change log says was added to the counters of a pending row without a before-image
- * (docs/internals/merging.md#increments). Guarded by the lock of {@link BeforeImages}.
+ * What the change log says was added to the counters of a pending row without a before-image (see
+ * {@code IncrementSql}). Guarded by the lock of {@link BeforeImages}.
  */
 final class Increments {
   /** About what one update takes on the heap, without its differences. */

@@ -12,8 +12,13 @@ import org.slf4j.LoggerFactory;
 import org.sqlite.SQLiteConnection;
 
 /**
- * Keeps one connection from planning with statistics that call a large table tiny
- * (docs/internals/sqlite.md#statistics). Confined to the thread of that connection.
+ * Keeps one connection from planning with statistics that call a large table tiny. Confined to the
+ * thread of that connection.
+ *
+ * <p>If {@code ANALYZE} has found one row in a table, SQLite scans that table for each lookup,
+ * however large it has become. No hint can force a search by rowid, and no connection can ignore
+ * {@code sqlite_stat1}. So such statistics are deleted. The table is then planned as if it had been
+ * empty, for which {@code ANALYZE} stores nothing.
  */
 public final class OutgrownStatistics {
   private static final Logger log = LoggerFactory.getLogger(OutgrownStatistics.class);

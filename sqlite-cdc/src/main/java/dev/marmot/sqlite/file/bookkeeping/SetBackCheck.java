@@ -12,8 +12,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Compares Marmot's tables with what this process remembers of them, to detect a restore from an
- * older copy and a {@code DELETE FROM} on them (docs/internals/sqlite.md#restores-and-cleaners).
- * Confined to its connection's thread.
+ * older copy and a {@code DELETE FROM} on them. Confined to its connection's thread.
+ *
+ * <p>A restore by the backup API is an ordinary transaction, and so is that of a <em>cleaner</em>,
+ * a tool that empties all tables. Both can take rows out of the change log. SQLite then uses their
+ * numbers again, and capture would skip the new rows. The position in the file does not show this,
+ * because a node applies its own change sets late. So each row of the change log has a random mark,
+ * and this class remembers the last one.
+ *
+ * <p>After a cleaner, Marmot writes its bookkeeping back from memory. After a restore, the file is
+ * in doubt.
  */
 public final class SetBackCheck implements AutoCloseable {
   /** Under this key the file has the number of its start. */

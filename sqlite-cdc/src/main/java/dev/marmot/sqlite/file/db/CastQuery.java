@@ -15,10 +15,13 @@ import org.jspecify.annotations.Nullable;
  * A statement whose parameters carry SQLite values of any storage class. Confined to the thread of
  * its connection.
  *
- * <p>Text is bound as a blob and cast, so that any bytes survive, in the database's own encoding
- * (docs/internals/sqlite.md#text-is-bytes). Where a parameter is cast depends on the value, so
- * there is one prepared form per pattern of text, blobs and numbers; NULL fits any, so a table
- * usually needs one or two.
+ * <p>Text is bound as a blob and cast, so that any bytes survive, in the database's own encoding.
+ * Where a parameter is cast depends on the value, so there is one prepared form per pattern of
+ * text, blobs and numbers; NULL fits any, so a table usually needs one or two.
+ *
+ * <p>A TEXT value may hold bytes that are not valid in the file's encoding, and Java's strings
+ * would turn them into replacement characters. All files of a cluster have the same encoding, so
+ * the bytes travel as they are.
  */
 public final class CastQuery implements AutoCloseable {
   private static final int MAX_FORMS = 16;

@@ -8,9 +8,18 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Has one connection parse the schema without some triggers, which the file keeps
- * (docs/internals/sqlite.md#triggers-of-the-application). Confined to the thread of that
- * connection.
+ * Has one connection parse the schema without some triggers, which the file keeps. Confined to the
+ * thread of that connection.
+ *
+ * <p>The rows that an application's trigger writes replicate like any others, so the trigger must
+ * not fire again on the receiver. sqlite-jdbc cannot disable triggers. A WHEN condition does not
+ * help either: SQLite prepares the whole trigger, and fails if it calls a function that only the
+ * application has.
+ *
+ * <p>So the connection deletes their rows from the schema table, reloads, and rolls the delete
+ * back. It hides Marmot's own triggers too, which would write pages for nothing. A transaction that
+ * changes the schema drops the triggers instead, and puts each back in its place, which decides the
+ * firing order.
  */
 public final class HiddenTriggers {
   /**

@@ -22,8 +22,8 @@ import org.sqlite.core.SafeStmtPtr.SafePtrLongFunction;
  *
  * <p>It runs on the driver's thin layer over the C interface, below {@code ResultSet}: values are
  * read by SQLite's own storage class and bytes, where the typed getters convert text and so change
- * bytes that are not valid UTF-8 (docs/internals/sqlite.md#text-is-bytes); and a statement of one
- * row costs about half.
+ * bytes that are not valid UTF-8 (see {@code CastQuery}); and a statement of one row costs about
+ * half.
  */
 public final class Query implements AutoCloseable {
   private static final int INTEGER = 1;

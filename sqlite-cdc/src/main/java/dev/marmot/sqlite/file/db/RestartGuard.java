@@ -41,7 +41,10 @@ public final class RestartGuard implements AutoCloseable {
   private static final long OPEN_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   private enum State {
-    /** Holds the last read lock, so the log cannot restart. */
+    /**
+     * Holds the last read lock, so the log cannot restart. This is the usual state. Its read mark
+     * is unused, so it limits no checkpoint.
+     */
     SHUT,
     /** Holds the checkpoint lock, so no checkpoint begins. The next writer restarts the log. */
     OPEN,

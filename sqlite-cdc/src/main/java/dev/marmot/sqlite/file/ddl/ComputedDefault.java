@@ -18,6 +18,11 @@ import java.util.Set;
  * Rewrites a default so that all nodes compute the same value for one row: constants replace the
  * clock and the random numbers (docs/internals/schema.md#rows-that-lack-a-value). Confined to one
  * call of {@link #forRow}.
+ *
+ * <p>The time is that of the change set. A random number is a hash of the row's key, its writer's
+ * file and a secret of the column, which the author draws and the schema stores. SQLite evaluates
+ * the result as a generated column, and so refuses whatever could still differ, such as {@code
+ * localtime}.
  */
 public final class ComputedDefault {
   private static final Map<String, String> KEYWORDS =

@@ -11,7 +11,12 @@ import java.util.Set;
 
 /**
  * A schema without the new constraints that old rows could violate: the first stage of a migration
- * whose rows travel in several parts (docs/internals/schema.md#large-migrations). Pure functions.
+ * whose rows travel in several parts. Pure functions.
+ *
+ * <p>A follower converts a table before it writes the migration's rows. If the migration removes
+ * duplicates and then adds a UNIQUE constraint, the conversion would meet all those duplicates. So
+ * the first stage lacks the new UNIQUE constraints, STRICT and expression indexes, and the second
+ * adds them after the rows.
  */
 public final class RelaxedSchema {
   private RelaxedSchema() {}

@@ -163,8 +163,8 @@ public final class RowReader implements AutoCloseable {
 
   /**
    * The condition for one row by its key, parameters from 1. The table's column stands on the left
-   * with the collation of the key's index, so that the index decides what is equal
-   * (docs/internals/sqlite.md#which-keys-are-equal).
+   * with the collation of the key's index, so that the index decides what is equal (see {@code
+   * CanonicalKey}).
    */
   public static String keyCondition(TableSchema schema, Parameters parameters) {
     if (schema.keyKind() == KeyKind.ROWID) {

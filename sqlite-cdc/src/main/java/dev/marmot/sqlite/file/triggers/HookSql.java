@@ -23,6 +23,10 @@ import java.util.stream.Stream;
  * <p>The triggers {@code _i}, {@code _u} and {@code _d} log keys and name no other column, so they
  * survive the application's ALTER TABLE. Those of {@link ProbeSql} add the rows that a REPLACE
  * displaces.
+ *
+ * <p>{@code UPDATE t SET rowid=5} fires no {@code UPDATE OF id} trigger, so the update trigger
+ * compares the old key with the new one. {@code VACUUM} renumbers the rows of a table without a
+ * declared key unless it has an index, so such a table gets an empty one.
  */
 public final class HookSql {
   public static final String LOG = "__marmot_change_log";

@@ -13,9 +13,12 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The statement by which an update trigger logs what was added to the table's counters
- * (docs/internals/merging.md#increments). Its row names no table and directly precedes the key's.
- * Pure functions.
+ * The statement by which an update trigger logs what was added to the table's counters. Its row
+ * names no table and directly precedes the key's. Pure functions.
+ *
+ * <p>This keeps counters exact while a node lacks its mirror. It logs a difference, because an old
+ * value would become wrong when other nodes' increments arrive. It logs no other column, because
+ * SQLite could then refuse to drop that column.
  */
 public final class IncrementSql {
   private static final String START = " BEGIN INSERT INTO " + HookSql.LOG + "(mark,k0,k1,tbl) ";

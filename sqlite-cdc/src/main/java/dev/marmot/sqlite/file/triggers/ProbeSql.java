@@ -13,12 +13,15 @@ import java.util.stream.Stream;
 
 /**
  * The triggers that find the rows which a REPLACE could displace, for which SQLite fires no delete
- * trigger. Before a write they log the key of each colliding row as a <em>possible delete</em>
- * (docs/internals/sqlite.md#displaced-rows-fire-no-trigger). Pure.
+ * trigger. Before a write they log the key of each colliding row as a <em>possible delete</em>.
+ * Pure.
  *
  * <p>Every connection of the application parses these texts, so they are as few and as short as
  * possible: one for inserts, one for updates of the indexed columns, and one for all updates if an
  * index has an expression, a condition or a generated column.
+ *
+ * <p>A possible delete counts only if the row is gone, because a statement that did nothing must
+ * not send its row over newer writes of other nodes.
  */
 final class ProbeSql {
   private static final String ROW = "__marmot_row";

@@ -30,8 +30,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A private database that holds Marmot's tables while the application's file has none of its own
- * (docs/internals/sqlite.md#empty-files). Immutable.
+ * A private database that holds Marmot's tables while the application's file has none of its own.
+ * Immutable.
+ *
+ * <p>Tools test whether a file has tables, and the first write fixes {@code page_size} and {@code
+ * auto_vacuum}. So Marmot must not be the first to write.
  *
  * @param database the application's file
  * @param file the private one; it exists only while it is in use

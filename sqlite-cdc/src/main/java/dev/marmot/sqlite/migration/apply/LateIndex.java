@@ -20,6 +20,10 @@ import java.util.function.Function;
  * order of the table nearly each row would write another page of the index, and so forty times as
  * much to the write-ahead log (docs/internals/schema.md#large-tables). Immutable.
  *
+ * <p>SQLite cannot fill an index in parts, so it is created empty, with {@code WHERE 0}. After the
+ * copy that becomes {@code WHERE 1}, and each row is updated to itself in the order of the index,
+ * which creates its entry. Then the index gets its real text.
+ *
  * @param sql as it is to be
  * @param begin of its text, until the condition
  * @param columns what it is about, as it stands in its text

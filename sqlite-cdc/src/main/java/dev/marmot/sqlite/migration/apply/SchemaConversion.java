@@ -31,7 +31,20 @@ import java.util.Set;
  * <p>The order of the steps is what makes any mixture of changes possible, also tables that
  * exchange their names: first what changes loses its triggers and goes out of the way, then names
  * and texts are written, then tables are filled, then everything comes back that stands on them, in
- * the order of its author (docs/internals/schema.md#how-a-file-is-converted).
+ * the order of its author.
+ *
+ * <p>The application has the file open, and must notice no more than another program's {@code ALTER
+ * TABLE}. A table is converted in one of two ways:
+ *
+ * <ul>
+ *   <li>Editing {@code sqlite_schema} serves for renames, appended columns and CHECK constraints,
+ *       and takes the same time for any size of table. It evaluates no CHECK, which may call a
+ *       function that only the application has. If SQLite cannot parse the result, the transaction
+ *       rolls back.
+ *   <li>Copying serves for all that changes how rows are stored, and for constraints that the rows
+ *       must meet. A changed DEFAULT needs it too, because SQLite reads the default from the text
+ *       for rows that predate {@code ADD COLUMN}.
+ * </ul>
  */
 public final class SchemaConversion {
   private final Connection connection;

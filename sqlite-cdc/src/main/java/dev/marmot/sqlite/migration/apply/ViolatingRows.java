@@ -17,8 +17,10 @@ import java.util.List;
 
 /**
  * Keeps the rows that a new schema refuses until the author's rows are written: these may replace
- * them or make room (docs/internals/schema.md#rows-that-violate-a-constraint). Confined to the
- * transaction of the change.
+ * them or make room. Confined to the transaction of the change.
+ *
+ * <p>If the author had seen such a row, it waits among the rejected rows until a row of the author
+ * replaces it or frees its value.
  */
 record ViolatingRows(RowWriters writers, HeldRows held, RemovedRows removed, StoreOptions options)
     implements RowsWithoutRoom {

@@ -24,8 +24,8 @@ import java.util.function.LongSupplier;
 
 /**
  * Describes a migration as schema changes. It is one change, unless its rows may travel in several
- * parts and it adds constraints: those then come as a second change, behind the rows
- * (docs/internals/schema.md#large-migrations). Confined to the transaction that logs the rows.
+ * parts and it adds constraints: those then come as a second change, behind the rows (see {@code
+ * RelaxedSchema}). Confined to the transaction that logs the rows.
  */
 record MigrationStages(
     Connection connection, StoreOptions options, Recognised file, KnownFile known) {

@@ -16,9 +16,18 @@ import java.util.Optional;
 
 /**
  * Proves that a table whose triggers were in place has not changed behind their back, so that it
- * need not be compared (docs/internals/schema.md#which-rows-changed). Two things could have done
- * that: a dropped column, and a REPLACE under a UNIQUE index that the triggers did not know.
- * Confined to one thread.
+ * need not be compared (docs/internals/schema.md#which-rows-changed). Confined to one thread.
+ *
+ * <ul>
+ *   <li>Triggers that were dropped and created again, as in SQLite's twelve steps, stand behind the
+ *       {@code TriggerMarker}.
+ *   <li>A text that was edited through {@code writable_schema} must declare the old columns as
+ *       before.
+ *   <li>No column was dropped and added again if the last old one has two different values in rows
+ *       that are not logged. A new column would have only its default.
+ *   <li>REPLACE has deleted nothing if, apart from the logged keys, the table has as many rows as
+ *       before.
+ * </ul>
  *
  * @param match the table's columns, matched by name
  * @param logged what the application has written since the former state

@@ -19,6 +19,17 @@ import org.slf4j.LoggerFactory;
  * What is proved unused in one history (docs/internals/backups.md#pruning). Nothing is in it only
  * because a listing lacks something else. Immutable.
  *
+ * <ul>
+ *   <li>A snapshot, or changes, need a later snapshot that replaces them and is <em>whole</em>: its
+ *       description was read, and each of its files is listed with the recorded size.
+ *   <li>A part without a description needs an age of two days, and a policy that would not keep its
+ *       snapshot if that existed.
+ *   <li>Any chunk needs the description of each snapshot that stays, including those that the
+ *       newest description names.
+ *   <li>A chunk that no description has needs the time of its upload in {@code earlier}, or a
+ *       snapshot that is two days younger.
+ * </ul>
+ *
  * @param files descriptions, parts and changes
  * @param obstacle the error to report once the files are deleted
  */

@@ -13,6 +13,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * A store on another machine, through the program rclone (docs/internals/decisions.md#rclone).
  * Thread-safe.
+ *
+ * <p>rclone's exit code 3 means that some request got a 404, possibly after a part of the listing.
+ * So a store is empty only if none of three listings printed a name, and a deletion or upload with
+ * that code has failed.
  */
 final class RcloneStore implements ObjectStore {
   /** A pruning on another node can remove a folder in the middle of a listing. */

@@ -40,7 +40,9 @@ record S3Bucket(RcloneRemote remote, Rclone rclone) {
 
   /**
    * rclone takes an ETag for an MD5, and deletes an upload whose ETag differs. With SSE-KMS, each
-   * one does. So the comparison is a separate step here, and the content has the last word.
+   * one does. So the comparison is a separate step here, and the content has the last word. Naming
+   * {@code aws:kms} to rclone would also avoid that, but sends a header that overrides the bucket's
+   * key.
    */
   private void upload(Path directory, List<String> names, boolean replaces) throws IOException {
     String source = directory.toAbsolutePath().toString();
@@ -88,6 +90,9 @@ record S3Bucket(RcloneRemote remote, Rclone rclone) {
   /**
    * Deletes the present versions by their ids, which leaves no delete markers. The first file goes
    * alone, so that a bucket that forbids this refuses one request and not thousands.
+   *
+   * <p>{@code backend cleanup-hidden} would delete every old version, also of files that were
+   * deleted by mistake.
    */
   boolean erase(List<String> names) throws IOException {
     Exit versioning = rclone.run(List.of(), "backend", "versioning", remote.path());

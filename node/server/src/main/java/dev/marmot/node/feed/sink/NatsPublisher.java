@@ -19,12 +19,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Stores events in a JetStream stream, in order (docs/internals/backups.md#nats). Confined to one
- * thread.
+ * Stores events in a JetStream stream, in order. Confined to one thread.
  *
  * <p>An event counts as stored only when this stream has answered with its sequence number. No
  * event can be stored before its predecessor: it is either sent after that answer, or
  * <i>chained</i>, so that the server takes it only directly behind its predecessor.
+ *
+ * <p>A replicated stream reports an id that it has refused as a duplicate of message 0 from
+ * 2.10.24, and as error 10158 from 2.15. If the first copy was only slow, the stream gets the event
+ * twice.
+ *
+ * <p>{@code Nats-Expected-Last-Sequence} cannot chain events: another publisher's message can take
+ * the expected number, and the next event would then be stored after a gap.
  */
 final class NatsPublisher {
   static final Duration TIMEOUT = Duration.ofSeconds(10);
