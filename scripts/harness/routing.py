@@ -1,6 +1,7 @@
-"""The command scripts/check routing: which Raft groups a commit of one row passes."""
+"""The command scripts/check routing: which Raft groups a commit of one row passes, and who leads the order log."""
 import contextlib
 import json
+import time
 from collections import Counter
 from urllib.parse import urlencode
 
@@ -10,6 +11,7 @@ from .node import Node, wait
 
 SCHEMA = """
 CREATE TABLE post(id INTEGER PRIMARY KEY);
+CREATE TABLE visit(id INTEGER PRIMARY KEY);
 CREATE TABLE tag(name TEXT PRIMARY KEY COLLATE NOCASE);
 CREATE TABLE seat(hall TEXT, place INT, PRIMARY KEY(hall, place)) WITHOUT ROWID;
 """
@@ -36,6 +38,28 @@ def _passed(node: Node, table: str, values: str) -> list[int]:
     return sorted(_traffic(node) - before)
 
 
+def _leader_after_commits(writer: Node) -> int:
+    """Who leads the order log after some change sets of one node."""
+    with contextlib.closing(writer.connect()) as db:
+        for _ in range(20):
+            db.execute("INSERT INTO visit DEFAULT VALUES")
+            writer.ask("/api/v1/position", 60)
+    return int(writer.leaders()[0])
+
+
+def _follow_sole_writer(nodes: list[Node]) -> None:
+    """The leader moves to the only node that writes, but not back after the operator has moved it."""
+    writer = next(node for node in nodes if node.number not in (2, node.leaders()[0]))
+    began = time.monotonic()
+    wait(lambda: _leader_after_commits(writer) == writer.number, "the order log's leader to follow the writer", 300)
+    took = time.monotonic() - began
+    writer.tell("move", "--shard=0-4", "--to=2")
+    leaders, end = set(), time.monotonic() + min(took, 30)
+    while time.monotonic() < end:
+        leaders.add(_leader_after_commits(writer))
+    command.expect("the order log after a move, under the same writer", f"led by {sorted(leaders)}", "led by [2]")
+
+
 def main() -> None:
     """Node 1 has the default options, and node 2 has --inline-limit 0."""
     chosen = command.parser("check routing", __doc__).parse_args()
@@ -43,7 +67,7 @@ def main() -> None:
         usual, sharding = cluster.nodes[:2]
         sharding.options.append("--inline-limit=0")
         cluster.start()
-        usual.tell("move", "--shard=0-4", "--to=2")  # so that no election adds entries
+        _follow_sole_writer(cluster.nodes)  # node 2 then leads all logs, so that no election adds entries
         cluster.await_barriers()
         for table, values, key in _rows(sharding):
             located = json.loads(usual.ask("/api/v1/shards/locate?" + urlencode({"table": table, "key": key})))
