@@ -100,9 +100,10 @@ final class StartFile implements AutoCloseable {
     return store;
   }
 
-  /** A node from {@code init} is the only founder, so no other file can suggest other rules. */
+  /** Only for a node from {@code init}. The files of several founders could suggest other rules. */
   private MergePolicy firstPolicy(Path file, BackupSettings restored) {
     return config.options().containsKey(StateDirectory.OPTION)
+            && config.raft().members().size() <= 1
         ? restored.with(SureRules.of(file, options.excluded())).policy()
         : restored.policy();
   }
