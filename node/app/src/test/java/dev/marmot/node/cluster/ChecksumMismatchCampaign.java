@@ -1,5 +1,6 @@
 package dev.marmot.node.cluster;
 
+import static com.google.common.collect.MoreCollectors.onlyElement;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -16,14 +17,16 @@ class ChecksumMismatchCampaign {
   private static final String SCHEMA =
       "CREATE TABLE t(id INTEGER PRIMARY KEY, v TEXT); INSERT INTO t VALUES(1,'a'),(2,'b');";
   private static final String WRITE = "INSERT INTO t VALUES(3,'c');";
+  private static final String DAMAGE = "UPDATE t SET v='unlogged' WHERE id=2;";
   private static final String UNLOGGED =
       """
       BEGIN;
       CREATE TEMP TABLE newest AS SELECT coalesce(max(rowid), 0) AS seq FROM __marmot_change_log;
-      UPDATE t SET v='unlogged' WHERE id=2;
+      %s
       DELETE FROM __marmot_change_log WHERE rowid > (SELECT seq FROM newest);
       COMMIT;
-      """;
+      """
+          .formatted(DAMAGE);
   private static final String REBUILD =
       """
       BEGIN;
@@ -49,6 +52,7 @@ class ChecksumMismatchCampaign {
       NodeProcess follower = cluster.node(3);
       assertThat(follower.stop()).isIn(0, 143);
       Tools.sqlite(follower.database(), UNLOGGED);
+      Tools.sqlite(mirror(follower), DAMAGE); // or the node would find the write, and send it
       follower.start();
       cluster.awaitReady(3);
 
@@ -70,6 +74,12 @@ class ChecksumMismatchCampaign {
           .contains("donor=\"n1\"");
       assertThat(Run.marmot(follower, "status").text())
           .contains("table t differs from node 1's", saved.getFileName().toString());
+    }
+  }
+
+  private static Path mirror(NodeProcess node) throws Exception {
+    try (Stream<Path> files = Files.list(node.directory().resolve("raft/node-3/mirror"))) {
+      return files.filter(file -> file.toString().endsWith(".db")).collect(onlyElement());
     }
   }
 

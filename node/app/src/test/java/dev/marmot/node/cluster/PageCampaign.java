@@ -137,7 +137,7 @@ class PageCampaign {
     page.shows("#verdict", "can still read and write");
     page.shows(".logs tbody th", "no leader");
     page.shows(".tables", "paused");
-    page.shows("#warnings", "Last report: table t");
+    page.shows("#warnings", "Last report: table coupon");
     assertThat(page.barriers()).as("barriers without a quorum").isEmpty();
     page.picture("quorum-lost");
     cluster.node(1).kill();

@@ -94,6 +94,9 @@ class SchemaCampaign {
                         Tools.sqlite(cluster.node(2).database(), "SELECT group_concat(v) FROM t;"))
                     .isEqualTo("a,meanwhile"));
     cluster.assertEqual();
+    assertThat(Run.marmot(cluster.node(2), "conflicts", "--json", "--table=t").text())
+        .as("what the application itself removed is no conflict")
+        .isEmpty();
 
     third.kill();
     try (Stream<Path> files = Files.walk(third.directory().resolve("raft/node-3/mirror"))) {
@@ -103,7 +106,7 @@ class SchemaCampaign {
     }
     Tools.sqlite(third.database(), REBUILD.replace("FROM t;", "FROM t WHERE id<>1;"));
     third.start();
-    await("the comparison with the other nodes, or with the snapshot that replaces the mirror")
+    await("the comparison with the snapshot that replaces the mirror")
         .atMost(Duration.ofSeconds(90))
         .untilAsserted(
             () -> {
@@ -112,9 +115,11 @@ class SchemaCampaign {
               assertThat(third.get("/readyz").body()).doesNotContain("was not watching");
             });
     cluster.assertEqual();
-    assertThat(Run.marmot(cluster.node(2), "conflicts", "--json", "--table=t").text())
-        .as("what the application itself removed is no conflict")
-        .isEmpty();
+    assertThat(Run.marmot(cluster.node(2), "conflicts", "--json", "--table=t").text().lines())
+        .as("a delete that was inferred from a snapshot keeps its row in the log")
+        .singleElement()
+        .asString()
+        .contains("\"value\":\"a\"", "\"reason\":\"DELETED\"");
   }
 
   /** Neither the mirror nor a snapshot can find row 4, which this one leaves out. */
