@@ -129,8 +129,9 @@ class Trial:
         for node, path, code in zip(nodes, logs, codes):
             with open(path, encoding="utf-8") as log:
                 said.append(log.read())
-            # PocketBase exits with 0 after that error.
-            if repeats and self.tool.deferred and said[-1].endswith("database is locked (517)\n"):
+            # PocketBase exits with 0 after these errors.
+            locked = said[-1].endswith(("database is locked (517)\n", "database is locked (5) (SQLITE_BUSY)\n"))
+            if repeats and self.tool.deferred and locked:
                 self.outcome.overtaken += 1
                 said[-1] = self.call(command, node, repeats=repeats - 1)[0]
             elif code:
