@@ -67,8 +67,7 @@ class LoadedCluster(cluster.Cluster):
         self.writers[index].start(
             "writer", db=node.db, origin=node.number, start=self.starts[index],
             journal=self.path(f"writes-{node.number}.jsonl"), seed=self.seed, rate=self.rate,
-            stop=self.path("stop-writing"), die=self.path(f"die-{node.number}"), ease=self.path("ease"),
-            synchronous="FULL" if node.disk else "NORMAL")
+            signs=self.home, synchronous="FULL" if node.disk else "NORMAL")
         if not self.blogs[index].process or self.blogs[index].stopped:
             self.blogs[index].start(
                 "blog", db=node.db, name=f"{self.seed}/{node.number}/{self.starts[index]}", rate=self.rate / 4,

@@ -24,9 +24,9 @@ KEPT = 40  # transactions whose parts are kept by a sweep
 class Task:
     """What a writer is to do.
 
-    start: how often it has started; rate: transactions per second; stop: the file that tells it to stop;
-    die: when this file appears, the writer kills itself in the middle of a transaction, or after its commit;
-    ease: while this file exists, it makes about one transaction a second;
+    start: how often it has started; rate: transactions per second; signs: a folder. While it has a file `ease`, the
+    writer makes about one transaction a second. At `stop-writing` it stops. At `die-` and its origin it kills itself
+    in the middle of a transaction, or after its commit;
     synchronous: of SQLite, FULL where power may be lost: what was acknowledged must then be on the disk.
     """
     db: str
@@ -35,9 +35,7 @@ class Task:
     journal: str
     seed: int
     rate: float
-    stop: str
-    die: str
-    ease: str
+    signs: str
     synchronous: str
 
 
@@ -234,17 +232,18 @@ def main(task):
     db.execute(f"PRAGMA synchronous={task.synchronous}")
     chance = random.Random(f"{task.seed}/{task.origin}/{task.start}")
     writer = Writer(db, task.origin, Journal(task.journal), chance)
+    stop, die, ease = (os.path.join(task.signs, name) for name in ("stop-writing", f"die-{task.origin}", "ease"))
     attempts = 0
-    while not os.path.exists(task.stop):
-        dying = os.path.exists(task.die)
+    while not os.path.exists(stop):
+        dying = os.path.exists(die)
         if dying:
-            os.unlink(task.die)
+            os.unlink(die)
         attempts += 1
         with bearing(db, task.db + "-is-full"):
             writer.transaction(f"{task.origin}.{task.start}.{attempts}", dying)
             if chance.random() < 0.005:
                 writer.checkpoint()
-        if os.path.exists(task.ease):
+        if os.path.exists(ease):
             time.sleep(1)
         if chance.random() < 0.3:
             continue  # a burst: nothing between two transactions
