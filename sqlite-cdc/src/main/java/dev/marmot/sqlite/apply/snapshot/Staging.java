@@ -25,6 +25,7 @@ import dev.marmot.sqlite.file.ddl.state.KnownFile;
 import dev.marmot.sqlite.file.ddl.state.SchemaMemory;
 import dev.marmot.sqlite.file.table.RowReader;
 import dev.marmot.sqlite.file.triggers.Hooks;
+import dev.marmot.sqlite.file.triggers.MergeTrigger;
 import dev.marmot.sqlite.file.triggers.StandbyTrigger;
 import dev.marmot.sqlite.migration.apply.SchemaApplier;
 import dev.marmot.sqlite.migration.apply.SchemaTarget;
@@ -211,6 +212,7 @@ public final class Staging {
     boolean usable = false;
     try {
       StandbyTrigger.set(copy, Optional.empty(), List.of());
+      MergeTrigger.set(copy, false);
       CarriedHistory.create(copy);
       // SQLite counts anew in a copy, but what is known of the tables belongs to this number.
       Statements.execute(copy, "PRAGMA main.schema_version=" + cookie);

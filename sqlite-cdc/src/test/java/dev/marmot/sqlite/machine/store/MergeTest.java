@@ -1,12 +1,16 @@
 package dev.marmot.sqlite.machine.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.marmot.sqlite.RowImage;
 import dev.marmot.sqlite.SqliteValue;
 import dev.marmot.sqlite.apply.merge.MergeSource;
+import dev.marmot.sqlite.apply.snapshot.SqliteSnapshot;
+import dev.marmot.sqlite.apply.snapshot.StagedReplica;
 import dev.marmot.sqlite.file.bookkeeping.StoreOptions;
+import dev.marmot.sqlite.file.db.PageCopy;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -205,6 +209,20 @@ class MergeTest {
     assertThat(rows("SELECT v FROM log ORDER BY v"))
         .containsExactly("a", "b", "b", "c", "e", "visit", "visit");
     assertThat(conflicts()).containsExactly("n2 DISPLACED log 3,d,1");
+  }
+
+  @Test
+  void snapshot_ofAFileThatIsBeingMerged_acceptsWrites() throws SQLException {
+    start(1, SHOP);
+    store(1).merging().copyTo(directory.resolve("1.copy"));
+    String insert = "INSERT INTO customer(name) VALUES('new')";
+    assertThatThrownBy(() -> write(1, insert)).hasMessageContaining("Marmot is merging");
+
+    try (StagedReplica staged = store(1).stage()) {
+      PageCopy.copy(((SqliteSnapshot) staged.seal()).path(), directory.resolve("2.db"));
+    }
+
+    assertThatCode(() -> write(2, insert)).doesNotThrowAnyException();
   }
 
   @Test

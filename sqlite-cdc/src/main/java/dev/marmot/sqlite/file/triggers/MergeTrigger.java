@@ -1,7 +1,6 @@
-package dev.marmot.sqlite.apply.merge;
+package dev.marmot.sqlite.file.triggers;
 
 import dev.marmot.sqlite.file.db.Statements;
-import dev.marmot.sqlite.file.triggers.StandbyTrigger;
 import java.sql.Connection;
 import java.sql.SQLException;
 
