@@ -30,7 +30,7 @@ SQLCIPHER: list[Debian | Pip] = [program("sqlcipher"), VENV, Pip(pins.SQLCIPHER,
 
 SHORT_CAMPAIGNS = ",".join(f"{name}Campaign" for name in (
     "Verify", "Operations", "FirstStart", "Page", "Schema", "ChecksumMismatch", "Exec"))
-MUTATIONS = ("MergeScriptsTest,MigrationsTest#*ule*,ConcurrentInsertsTest,KeyBlocksTest,PrimaryTermsTest,"
+MUTATIONS = ("RuleScriptsTest,MigrationsTest#*ule*,ConcurrentInsertsTest,KeyBlocksTest,PrimaryTermsTest,"
              "WholeTransactionsTest,ConstraintRacesTest")
 NEEDS_HISTORY = ("git cat-file -e 'c1b63466^{tree}' || { echo 'this copy has no Git history, so upgrades are checked"
                  f" only from the stored fixtures'; exit {SKIP_CODE}; }}; ")

@@ -52,7 +52,7 @@ import org.sqlite.BusyHandler;
  * -Dscript=REGEX} chooses titles.
  */
 @Tag("slow")
-final class MergeScriptsTest {
+final class RuleScriptsTest {
   private static final String SCHEMA =
       """
       CREATE TABLE user(id INTEGER PRIMARY KEY, password TEXT, login TEXT, low INT, high INT, n INT CHECK(n >= 0), CHECK(low < high));
@@ -93,7 +93,7 @@ final class MergeScriptsTest {
   }
 
   private static void read(String resource, Map<String, List<String>> scripts) {
-    try (InputStream in = MergeScriptsTest.class.getResourceAsStream(resource)) {
+    try (InputStream in = RuleScriptsTest.class.getResourceAsStream(resource)) {
       List<String> lines = new ArrayList<>();
       for (String line : new String(in.readAllBytes(), StandardCharsets.UTF_8).lines().toList()) {
         if (line.startsWith("== ")) {
