@@ -244,7 +244,7 @@ def main(task):
             if chance.random() < 0.005:
                 writer.checkpoint()
         if os.path.exists(ease):
-            time.sleep(1)
+            time.sleep(1)  # leaves the machine to the nodes that catch up
         if chance.random() < 0.3:
             continue  # a burst: nothing between two transactions
         time.sleep(chance.expovariate(task.rate * 0.7))
